@@ -10,13 +10,14 @@ import type { Row } from './measure/figures.ts';
 import { vetted } from './measure/plausibility.ts';
 import { parseOptions, type RawOptions } from './options.ts';
 import { runAgainOn, runsOn } from './other-node.ts';
-import { addPortableSqlite, measurePackage } from './package.ts';
+import { measurePackage } from './package.ts';
 import { chooseEtcd } from './peers/choose-etcd.ts';
 import { h2loadVersion } from './peers/h2load.ts';
 import { redisVersion } from './peers/redis.ts';
 import { changesSince } from './report/against-earlier.ts';
 import { redisTable } from './report/against-redis.ts';
 import { comparisonsOf, comparisonTable } from './report/comparisons.ts';
+import { featureTable } from './report/features.ts';
 import { page, type Results } from './report/page.ts';
 import { changeTable, familyTable, goalTable } from './report/table.ts';
 import { FAMILIES } from './rows/families.ts';
@@ -48,8 +49,8 @@ function createProgram(): Command {
       '--etcd <path>',
       'compare with this program or folder (default: the newest that installs)',
     )
-    .option('--node <version>', 'install this Node.js, and measure on it (default store: file)')
-    .option('--summary', 'only the published comparisons with etcd, on Node.js 24')
+    .option('--node <version>', 'install this Node.js, and measure on it')
+    .option('--summary', 'only the published comparisons with etcd')
     .option('--quick', 'one short run of fewer points, to check that everything runs')
     .option('--json <file>', 'write every figure of every run')
     .option('--html <file>', 'write one HTML file with tables and plots')
@@ -67,7 +68,7 @@ Examples:
   npm run bench -- --quick
   npm run bench -- --summary
   npm run bench -- --compare release
-  npm run bench -- --rows service --compare redis,release --node 24
+  npm run bench -- --rows service --compare redis,release
   npm run bench -- --compare etcd --json results.json --html results.html
   npm run bench -- --rows put,get --store sqlite --runs 3 --time 2s`,
     )
@@ -93,7 +94,6 @@ async function act(raw: RawOptions & { readonly list?: boolean }): Promise<void>
   const etcd = isCompared ? chooseEtcd(options.etcdPath) : undefined;
   const earlier = options.earlier === undefined ? undefined : earlierBuild(options.earlier);
   if (options.isPacked) await measurePackage();
-  if (options.node !== undefined && options.rows.includes('put-sqlite')) addPortableSqlite();
   const here = await environment(options.stores, {
     ...(etcd && { etcd: etcd.version, ...h2loadVersion() }),
     ...(options.redis && { redis: redisVersion() }),
@@ -102,9 +102,8 @@ async function act(raw: RawOptions & { readonly list?: boolean }): Promise<void>
   const { rows, failures } = await run({ options, etcd, earlier });
   const comparisons = etcd === undefined ? [] : comparisonsOf(rows, etcd.version);
   const againstRedis = redisTable(rows, earlier?.version);
-  for (const table of [goalTable(rows), comparisonTable(comparisons), againstRedis]) {
-    if (table !== '') console.log(table);
-  }
+  const tables = [goalTable(rows), comparisonTable(comparisons), againstRedis, featureTable(rows)];
+  for (const table of tables) if (table !== '') console.log(table);
   const changes = earlier === undefined ? [] : changesSince(earlier.version, FAMILIES, rows);
   if (earlier !== undefined) console.log(changeTable(earlier.version, changes));
   const { runs, measureMs } = options;

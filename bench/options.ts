@@ -70,8 +70,6 @@ const MIN_TIME_MS = 100;
 const MAX_TIME_MS = 600_000;
 const USUAL = { runs: '5', time: '3s' };
 const SUMMARY = { runs: '5', time: '1500ms' };
-/** The version of Node.js that the published figures come from. */
-const SUMMARY_NODE = '24';
 const SUMMARY_ROWS = 'put,put-sqlite,put-level,get,cold,idle,large,kubernetes';
 const EARLIER_ROWS = 'put,get,locks,etcd-put';
 /** The families that can measure an earlier build. */
@@ -114,12 +112,11 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
   const fewerRows = summary ? SUMMARY_ROWS : earlier === undefined ? undefined : EARLIER_ROWS;
   const rows = listOf('--rows', raw.rows ?? fewerRows, families);
   if (earlier !== undefined && raw.rows !== undefined) checkComparable(rows, earlier);
-  const node = raw.node ?? (summary ? SUMMARY_NODE : undefined);
+  const { node } = raw;
   if (node !== undefined && !NODE_VERSION.test(node)) {
-    throw usageError(`--node ${node}: a version like 24 or 20.19.0`);
+    throw usageError(`--node ${node}: a version like 26 or 26.1.0`);
   }
-  // SQLite's driver is compiled for one version of Node.js.
-  const isFileOnly = fewerRows !== undefined || node !== undefined;
+  const isFileOnly = fewerRows !== undefined;
   return {
     rows,
     runs: runs(raw.runs ?? usual.runs),

@@ -23,7 +23,7 @@ export function installNode(version: string, directory: string): string {
   throw new Error(`npm could not install ${wanted}:\n${stderr}`);
 }
 
-/** Whether this process runs that version, such as `24` or `24.1.0`. */
+/** Whether this process runs that version, such as `26` or `26.1.0`. */
 export function runsOn(version: string): boolean {
   return `${process.versions.node}.`.startsWith(`${version}.`);
 }

@@ -1,9 +1,8 @@
 /** The copy of Holdfast that a run measures: this checkout's modules, or its bundled package. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
+import { cpSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cachedPackage } from './cached-packages.ts';
 import { makeWorkspace } from './workspace.ts';
 
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
@@ -30,15 +29,4 @@ export async function measurePackage(): Promise<void> {
     cpSync(join(CHECKOUT, path), join(root, path), { recursive: true });
   symlinkSync(realpathSync(join(CHECKOUT, 'node_modules')), join(root, 'node_modules'));
   execFileSync('npm', ['run', '--silent', 'build:bundle'], { cwd: root, stdio: 'inherit' });
-}
-
-/**
- * Gives the bundled copy a driver of SQLite that loads in every Node.js from 22 on. That of the
- * checkout is compiled for one version.
- */
-export function addPortableSqlite(): void {
-  if (root === CHECKOUT || Number.parseInt(process.versions.node, 10) < 22) return;
-  const modules = join(root, 'dist/node_modules');
-  mkdirSync(modules);
-  symlinkSync(cachedPackage('better-sqlite3', 13), join(modules, 'better-sqlite3'));
 }

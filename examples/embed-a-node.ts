@@ -39,7 +39,6 @@ console.log(`a wrote revision ${written.modRevision}; b reads ${read?.text()}`);
 
 // A watch on one node receives every write made through another, in order and without a gap.
 const watch = c.registry.watch({ prefix: 'config/' });
-await watch.started;
 await b.registry.put('config/rate', '200');
 for await (const event of watch) {
   console.log(`c saw ${event.type} ${event.key} = ${event.record.text()}`);

@@ -4,6 +4,7 @@
  *
  * - `testLogStoreUnderFaults` tests your log store in whole clusters under faults;
  * - `simulate` tests your use of locks, or your state machine, with your clients and your checks;
+ * - `runReal` tests your state machine or your log store on real processes;
  * - `definePlan` describes any program for `npx jepsen-lite run`;
  * - `checkers`, `linearizability` and `parseHistory` check histories of any program.
  */
@@ -15,6 +16,7 @@ export {
   type SimulateOptions,
   type SimulateRegistryOptions,
 } from './user/simulate.ts';
+export { runReal } from './user/run-real.ts';
 export type { ClusterClient, ClusterCode, ClusterTest, RegistryTest } from './user/cluster-test.ts';
 export type { MachineClient } from './user/machine-client.ts';
 export type { MachineCode, MachineTest } from './user/machine-test.ts';

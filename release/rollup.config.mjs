@@ -21,7 +21,9 @@ const mapValues = (object, map) =>
 
 const OUTPUT = built('bundle');
 /** The library's dependencies are bundled too. zod has 90 files, most of them translations. */
-const JOINED = ['zod', 'croner'];
+const JOINED = ['zod', 'croner', 'hysnappy'];
+/** Each type of zod refers to its conversion to JSON Schema, which Holdfast never uses. */
+const TO_JSON_SCHEMA = /^ *inst\._zod\.processJSONSchema = .*\);$/gm;
 /** Warnings about zod's comments and circular imports, and `this` in TypeScript's emitted code. */
 const HARMLESS = new Set(['INVALID_ANNOTATION', 'CIRCULAR_DEPENDENCY', 'THIS_IS_UNDEFINED']);
 
@@ -29,10 +31,9 @@ const HARMLESS = new Set(['INVALID_ANNOTATION', 'CIRCULAR_DEPENDENCY', 'THIS_IS_
 const PROGRAMS = [
   'src/cli/main.js',
   'src/cli/hang-up.js',
-  'src/cli/library.js',
-  'src/cli/library-hooks.js',
-  'src/cli/lock-guard.js',
-  'src/embed/service/holdfast-worker.js',
+  'src/cli/machines/library.js',
+  'src/cli/locks/lock-guard.js',
+  'src/embed/thread/holdfast-worker.js',
   'src/log-store/conformance/crash-child.js',
   'jepsen-lite/cli/seed-thread.js',
   'jepsen-lite/explain/replica-thread.js',
@@ -64,8 +65,8 @@ const USES = {
   http: [...NODE, 'src/gateways/http/index.js'],
   etcd: [...NODE, 'src/gateways/etcd/index.js'],
   // A service with `thread`: the program's side, and the Worker's.
-  thread: [ENTRIES.index, 'src/embed/service/thread-backend.js'],
-  worker: [...NODE, ENTRIES['holdfast-worker']],
+  thread: [ENTRIES.index, 'src/embed/thread/thread-code.js'],
+  worker: [ENTRIES.index, ENTRIES['holdfast-worker']],
   preloaded: [ENTRIES.preloaded],
   command: [ENTRIES.main],
   check: [ENTRIES['jepsen-lite-main'], 'jepsen-lite/cli/commands/check.js'],
@@ -115,6 +116,8 @@ const modules = {
     dir: OUTPUT,
     chunkFileNames: '[name].js',
     hoistTransitiveImports: false,
+    // A short alias stands beside each name, in the export and in every import.
+    minifyInternalExports: false,
     onlyExplicitManualChunks: true,
     // The fault kit recognizes these modules by their file in stack traces.
     manualChunks: (id, graph) =>
@@ -135,7 +138,9 @@ const modules = {
       },
       load: (id) => REPLACED[ownPath(id)] ?? null,
       transform(code, id) {
-        if (!isOwn(id)) return `${MODULE_MARK}${packageOf(id) ?? 'node'}\n${code}`;
+        if (!isOwn(id)) {
+          return `${MODULE_MARK}${packageOf(id) ?? 'node'}\n${code.replace(TO_JSON_SCHEMA, '')}`;
+        }
         const rewritten = withIgnoredImports(withBundledPaths(code, id));
         const body = withDirectImports(rewritten, id).replace(/^#!.*/, '');
         // Only dependencies lose unused code, so that users run what the tests have run. Rollup

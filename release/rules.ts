@@ -114,7 +114,7 @@ function listFaults({ listed, tagged }: Tree): string[] {
     .filter((version) => !listed.includes(version))
     .map((version) => {
       const remedy = `add ${version} to test/upgrade/releases.ts`;
-      return `upgrades are tested from every release: ${remedy}, as test/upgrade/README.md says`;
+      return `the replays need every release: ${remedy}, as test/upgrade/README.md says`;
     });
 }
 

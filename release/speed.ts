@@ -5,7 +5,7 @@ import { run } from './commands.ts';
 import { speedFaults, type RowSpeed } from './rules.ts';
 
 const RESULTS = 'dist/speed.json';
-const FLAGS = ['--compare', 'release', '--node', '24', '--json', RESULTS];
+const FLAGS = ['--compare', 'release', '--json', RESULTS];
 
 export async function checkSpeed(version: string): Promise<void> {
   await run(['npm', 'run', '--silent', 'bench', '--', ...FLAGS]);

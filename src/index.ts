@@ -9,17 +9,15 @@
  * const { registry } = node;
  * await node.start();
  *
- * const session = await registry.openSession(); // Each caller has its own.
+ * await registry.lock('runs'); // Callers take turns, in all processes.
  * try {
- *   const lock = await registry.lock('runs', { session, wait: '5s' }); // Callers take turns.
  *   const record = await registry.get('runs');
  *   const count = Number(record?.text() ?? 0) + 1;
- *   await registry.put('runs', String(count), { session, ttl: '1h' });
- *   await registry.persist('runs', { session }); // Removes the TTL.
- *   await lock.unlock();
+ *   await registry.put('runs', String(count), { ttl: '1h' });
+ *   await registry.persist('runs'); // Removes the TTL.
  *   console.log(`run ${count}`);
  * } finally {
- *   await session.close(); // Also unlocks after an error.
+ *   await registry.unlock('runs');
  * }
  *
  * await node.stop();
@@ -66,24 +64,23 @@ export { defaultLimits, type RegistryLimits } from './registry/index.ts';
 
 /*
  * Log stores. `FileLogStore` and `MemoryLogStore` need no driver. To write your own, implement
- * `BlockMedium`, and wrap it: `new BackedLogStore(new BlockBackend(medium))`.
- * `holdfast/conformance` checks the result.
+ * `ByteStore`, and pass it to `logStoreOn`. `holdfast/conformance` checks the result.
  */
 export {
   BackedLogStore,
   BlockBackend,
   copyLogStore,
-  corruptData,
   corruptDataError,
   dataDirectoryError,
   decodeRecord,
+  dumpLog,
   encodeRecord,
   FileLogStore,
   lockDirectory,
+  logStoreOn,
   makeDirectory,
   MemoryLogStore,
   syncDirectory,
-  unusablePlace,
   verifyBlock,
   verifyChunk,
   verifyRecord,
@@ -92,6 +89,7 @@ export {
   type Block,
   type BlockChange,
   type BlockMedium,
+  type ByteStore,
   type CorruptionDetails,
   type DirectoryLock,
   type FileLogStoreOptions,

@@ -88,8 +88,11 @@ const ISOLATED_AREAS = /^test\/(process|examples)\//;
 /** Most tests of these areas run on virtual time: see `runner/async-hook.mjs`. */
 const UNTRACKED_AREAS =
   /^test\/(budgets|client|jepsen-lite|machine|node|raft|registry|replay|replica|server)\//;
-/** So does a file that measures or collects the heap, or counts the listeners of its process. */
-const MEASURES_PROCESS = /--expose-gc|collected-stores|process\.listenerCount/;
+/** So does a file that measures the heap, counts its process's listeners, or replaces a global. */
+const USES_PROCESS = new RegExp(
+  String.raw`--expose-gc|collected-stores|process\.listenerCount|Reflect\.set\(dns|` +
+    String.raw`queryObjects|support/flood|LOAD-12`,
+);
 /** The time limits of one process: several times what the slowest takes on two busy cores. */
 const LIMIT_S = 10 * 60;
 const LONG_LIMIT_S = 30 * 60;
@@ -109,7 +112,7 @@ const isSlow = (path) => stageOf(path, times) !== 'test';
 const hasUsualForm = (path) => process.env.HOLDFAST_LONG !== '1' || isSlow(path);
 
 function described(path) {
-  const isIsolated = ISOLATED_AREAS.test(path) || MEASURES_PROCESS.test(readFileSync(path, 'utf8'));
+  const isIsolated = ISOLATED_AREAS.test(path) || USES_PROCESS.test(readFileSync(path, 'utf8'));
   const stored = hasUsualForm(path) ? times[path] : undefined;
   return { path, isIsolated, seconds: stored ?? (isIsolated ? UNKNOWN_ISOLATED_S : UNKNOWN_S) };
 }

@@ -23,7 +23,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [test, long, extremes, replicas, etcd, upgrade, node, debian, platforms]
+        part: [test, long, extremes, replicas, etcd, upgrade, debian, platforms]
     runs-on: ubuntu-24.04
     # `.ci/run` ends earlier by itself, with its summary.
     timeout-minutes: 280
@@ -33,7 +33,7 @@ jobs:
     # The suites install Debian's packages as root, and create mount and network namespaces.
     # Their overlay mounts need a /tmp that is not itself an overlay.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v5
@@ -67,6 +67,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - run: npm ci
       - run: npm run test:windows

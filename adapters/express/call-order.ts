@@ -1,6 +1,6 @@
 /**
  * Makes each call of a session store follow the writes that began before it, as one connection to
- * Redis does. express-session sends a redirect while it still saves, and a save reads first.
+ * Redis does. A program need not await a save, and a save reads first.
  */
 export class CallOrder {
   /** For each session with unfinished writes, resolves when the last of them has ended. */
@@ -19,6 +19,11 @@ export class CallOrder {
     });
     this.#writes.set(id, ended);
     return result;
+  }
+
+  /** Resolves when the unfinished writes of a session have ended; undefined if it has none. */
+  writesOf(id: string): Promise<unknown> | undefined {
+    return this.#writes.get(id);
   }
 
   readAll<Result>(task: () => Promise<Result>): Promise<Result> {

@@ -1,4 +1,4 @@
-/** Counts, in this process, the callers for which the registry has no room. */
+/** Counts, in this process, the callers whose counters a full state or quota rejects. */
 
 interface Counter {
   hits: number;

@@ -20,6 +20,8 @@ interface Origin {
 const DAY_MS = 86_400_000;
 /** By default a cluster rejects a TTL of more than ten years. */
 const MAX_TTL_MS = 3_660 * DAY_MS;
+/** express-session recomputes `originalMaxAge` from the clock, and may lose some ms each time. */
+const AGE_DRIFT_MS = 1_000;
 
 export class Logins {
   readonly #sessions: StoredSessions;
@@ -36,6 +38,9 @@ export class Logins {
     const origin = this.#origins.get(data);
     if (origin !== undefined) this.#origins.set(copy, origin);
   }
+
+  /** See `CallOrder.writesOf`. */
+  readonly writesOf = (id: string): Promise<unknown> | undefined => this.#order.writesOf(id);
 
   async get(id: string): Promise<object | null> {
     const stored = await this.#order.read(id, () => this.#sessions.read(id));
@@ -56,8 +61,16 @@ export class Logins {
     const fields: Fields = JSON.parse(JSON.stringify(data));
     const origin = this.#origins.get(data);
     if (origin?.id === id) {
-      const apply = (stored: Fields): Fields => merged(stored, origin.fields, fields);
-      await this.#sessions.change(id, origin.createRevision, apply, ttlMs);
+      await this.#sessions.change(id, origin.createRevision, (stored) => {
+        const changed = merged(stored, origin.fields, fields);
+        const isOutdated = isSameAge(origin.fields, fields) && !isSameAge(origin.fields, stored);
+        if (!isOutdated) return { data: changed, ttlMs };
+        // Another request has set `maxAge`, and this one must not bring the old value back.
+        return {
+          data: { ...changed, cookie: stored['cookie'] },
+          ttlMs: Math.max(1, ttlMsOf(stored)),
+        };
+      });
       this.#origins.set(data, { ...origin, fields });
       return;
     }
@@ -65,11 +78,16 @@ export class Logins {
     if (createRevision !== undefined) this.#origins.set(data, { id, createRevision, fields });
   }
 
-  /** A touch undoes no other write, so later calls need not wait for it. */
   touch(id: string, data: SessionData): Promise<void> {
     const ttlMs = ttlMsOf(data);
-    if (ttlMs > 0) return this.#order.read(id, () => this.#sessions.touch(id, data.cookie, ttlMs));
-    return this.destroy(id);
+    if (ttlMs <= 0) return this.destroy(id);
+    const loaded = this.#origins.get(data)?.fields;
+    const isOtherAge = (other: SessionData): boolean =>
+      loaded !== undefined && !isSameAge(loaded, other);
+    // express-session does not count a new `maxAge` as a change, and only touches the session.
+    if (isOtherAge(data)) return this.set(id, data);
+    // A touch undoes no other write, so later calls need not wait for it.
+    return this.#order.read(id, () => this.#sessions.touch(id, data.cookie, ttlMs, isOtherAge));
   }
 
   destroy(id: string): Promise<void> {
@@ -111,6 +129,11 @@ function merged(stored: Fields, before: Fields, after: Fields): Fields {
     (name) => !isDeepStrictEqual(before[name], after[name]) && !isCleared(name),
   );
   return { ...stored, ...Object.fromEntries(changed.map((name) => [name, after[name]])) };
+}
+
+function isSameAge(one: SessionData, other: SessionData): boolean {
+  const ageMs = ({ cookie }: SessionData): number => cookie?.originalMaxAge ?? DAY_MS;
+  return Math.abs(ageMs(one) - ageMs(other)) < AGE_DRIFT_MS;
 }
 
 function ttlMsOf(data: SessionData): number {

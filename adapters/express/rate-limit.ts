@@ -1,9 +1,13 @@
 /** A store for express-rate-limit, whose counters all processes share. */
+import { createHash } from 'node:crypto';
 import { messageOf, Turns } from '../../src/base/index.ts';
 import {
+  branches,
   compare,
   HoldfastError,
   op,
+  type Comparison,
+  type IncrementOptions,
   type Registry,
   type RegistryRecord,
 } from '../../src/client/index.ts';
@@ -18,12 +22,11 @@ export interface RateLimitStoreOptions {
   /** The keys begin with this prefix and the limiter's name; `rate-limits/` by default. */
   readonly prefix?: string;
   /**
-   * How many callers have a shared counter at a time; 10,000 by default. Requests in flight in
-   * other processes may exceed it.
+   * How many callers have a counter of their own at a time; 10,000 by default. Requests in flight
+   * in other processes may exceed it.
    *
-   * Each process counts further callers by itself until their window ends, so they get the limit
-   * once in each process, and `resetKey` frees them only there. At 20,000 such callers a process
-   * forgets the half with the fewest requests.
+   * Further callers are divided into as many groups, each with one counter. So they may reach the
+   * limit early, but never exceed it. `resetKey` gives such a caller its own counter.
    */
   readonly maxKeys?: number;
 }
@@ -92,7 +95,8 @@ class SharedCounters implements RateLimitStore {
     const key = this.#keyOf(id);
     const local = this.#local.get(key);
     if (local !== undefined) return { totalHits: local.hits, resetTime: new Date(local.resetAt) };
-    const record = await this.#registry.get(key);
+    const record =
+      (await this.#registry.get(key)) ?? (await this.#registry.get(this.#groupOf(key)));
     return record && hitsOf(record);
   }
 
@@ -119,9 +123,10 @@ class SharedCounters implements RateLimitStore {
     if (this.#local.get(key) !== undefined) return this.#incrementLocal(key, by);
     const [record] = await Promise.all([this.#registry.get(key), this.#count.refresh()]);
     try {
-      if (record !== undefined) return await this.#incrementShared(key, by);
-      if (this.#count.value >= this.#maxKeys) return this.#incrementLocal(key, by);
-      return await this.#count.add(1, this.#incrementShared(key, by));
+      if (record !== undefined) return await this.#incrementShared(key, by, true);
+      const hasRoom = this.#count.value < this.#maxKeys;
+      if (!hasRoom) this.#warnOfGroups();
+      return await this.#count.add(1, this.#incrementShared(key, by, hasRoom));
     } catch (error) {
       // With `passOnStoreError`, an error at a quota would let every request pass.
       if (!(error instanceof HoldfastError && error.code === 'state-full')) throw error;
@@ -129,19 +134,35 @@ class SharedCounters implements RateLimitStore {
     }
   }
 
-  async #incrementShared(key: string, by: number): Promise<Hits> {
+  /**
+   * A caller without a counter stays in its group until that window ends, even if there is room
+   * again. Otherwise it would get the limit once more.
+   */
+  async #incrementShared(key: string, by: number, hasRoom: boolean): Promise<Hits> {
+    const group = this.#groupOf(key);
+    const options = { ttl: `${this.#windowMs}ms` } satisfies IncrementOptions;
     const { results } = await this.#registry
       .txn()
-      .then(op.increment(key, by, { ttl: `${this.#windowMs}ms` }))
+      .if(compare.absent(key), ...(hasRoom ? [compare.exists(group)] : []))
+      .then(op.increment(group, by, options))
+      .else(op.increment(key, by, options))
       .commit();
-    return hitsOf(results[0]!);
+    return hitsOf(results[0]);
+  }
+
+  #warnOfGroups(): void {
+    warnOnce(
+      'HOLDFAST_RATE_LIMIT_FULL',
+      `${this.prefix} is full, so further callers share counters, and may be limited early: ` +
+        `if this is normal traffic, raise maxKeys (${this.#maxKeys})`,
+    );
   }
 
   #incrementLocal(key: string, by: number, windowMs = this.#windowMs): Hits {
     warnOnce(
-      'HOLDFAST_RATE_LIMIT_FULL',
-      `${this.prefix} has no room for more callers, so each process counts them by itself: ` +
-        `if this is normal traffic, raise maxKeys (${this.#maxKeys}) and check holdfast status`,
+      'HOLDFAST_RATE_LIMIT_LOCAL',
+      `the state or the quota of ${this.prefix} is full, so each process counts callers by ` +
+        'itself: check holdfast status',
     );
     const { hits, resetAt } = this.#local.increment(key, by, windowMs);
     return { totalHits: hits, resetTime: new Date(resetAt) };
@@ -154,10 +175,17 @@ class SharedCounters implements RateLimitStore {
       local.hits = Math.max(local.hits - 1, 0);
       return;
     }
-    // The condition also fails for an expired counter, which would return without a TTL.
-    const isPositive = compare.value(key).notEquals('0');
+    const group = this.#groupOf(key);
+    const inGroup = branches()
+      .if(compare.absent(key), isPositive(group))
+      .then(op.increment(group, -1));
     try {
-      await this.#registry.txn().if(isPositive).then(op.increment(key, -1)).commit();
+      await this.#registry
+        .txn()
+        .if(isPositive(key))
+        .then(op.increment(key, -1))
+        .else(op.txn(inGroup))
+        .commit();
     } catch (error) {
       // Most versions of express-rate-limit await this in a listener, where nothing catches.
       const text = `${this.prefix} may count a request that it should skip`;
@@ -167,8 +195,16 @@ class SharedCounters implements RateLimitStore {
 
   /** The limiter declares that its `resetKey` returns nothing, so programs do not await it. */
   resetKey(id: string): Promise<void> {
-    this.#local.delete(this.#keyOf(id));
-    return handled(this.#registry.delete(this.#keyOf(id)).then(() => undefined));
+    const key = this.#keyOf(id);
+    this.#local.delete(key);
+    // Deleting the group's counter would free its other callers too.
+    const reset = this.#registry
+      .txn()
+      .if(compare.exists(this.#groupOf(key)))
+      .then(op.put(key, '0', { ttl: `${this.#windowMs}ms` }))
+      .else(op.delete(key))
+      .commit();
+    return handled(reset.then(() => undefined));
   }
 
   resetAll(): Promise<void> {
@@ -179,6 +215,17 @@ class SharedCounters implements RateLimitStore {
   #keyOf(id: string): string {
     return this.prefix + keyPart(id);
   }
+
+  /** The key of the counter that a caller shares with others. No id's key has a plus sign. */
+  #groupOf(key: string): string {
+    const hash = createHash('sha256').update(key).digest().readUInt32BE();
+    return `${this.prefix}+${hash % this.#maxKeys}`;
+  }
+}
+
+/** This also fails for an expired counter, which a decrement would bring back without a TTL. */
+function isPositive(key: string): Comparison {
+  return compare.value(key).notEquals('0');
 }
 
 function hitsOf(record: RegistryRecord): Hits {

@@ -3,6 +3,7 @@ import { callbackify } from 'node:util';
 import type { Registry } from '../../src/client/index.ts';
 import { checkArgument, storeSettings } from './arguments.ts';
 import { handled } from './handled.ts';
+import { holdResponse, type SessionRequest } from './held-response.ts';
 import { Logins, type SessionData } from './logins.ts';
 import { StoredSessions } from './stored-sessions.ts';
 
@@ -24,8 +25,10 @@ export interface SessionStoreOptions {
 
 /** The part of express-session's `Store` that this one extends. */
 interface BaseStore {
-  createSession(request: unknown, data: object): object;
+  createSession(request: SessionRequest, data: object): object;
 }
+
+type Generate = (request: SessionRequest) => void;
 
 type Callback = (error: unknown, result?: unknown) => void;
 
@@ -38,7 +41,8 @@ type DataOf<Store> = Store extends { set(id: string, data: infer Data, done: nev
  * Returns a store for express-session, whose default export is the first argument. A session lasts
  * for its cookie's `maxAge`, or else a day, after its last request. To save writes, it may end 1%
  * earlier. A save writes only the properties that its request has changed, and nothing if the
- * session has ended since it was loaded.
+ * session has ended since it was loaded. A response waits for the save of its session, so the next
+ * request sees the changes in any process.
  *
  * Each method takes a callback last, or else returns a promise. It follows the saves that this
  * process began before it. The store needs permission to read and write its prefix.
@@ -70,8 +74,20 @@ export function sessionStore<Store>(
 }
 
 function storeOver(Base: new () => BaseStore, logins: Logins): BaseStore {
+  let generate: Generate | undefined;
   class HoldfastStore extends Base {
-    override createSession(request: unknown, data: object): object {
+    /** express-session sets this, and calls it for each new session. */
+    get generate(): Generate | undefined {
+      return generate;
+    }
+    set generate(given: Generate) {
+      generate = (request) => {
+        holdResponse(request, logins.writesOf);
+        given.call(this, request);
+      };
+    }
+    override createSession(request: SessionRequest, data: object): object {
+      holdResponse(request, logins.writesOf);
       const created = super.createSession(request, data);
       logins.copied(data, created);
       return created;

@@ -101,13 +101,13 @@ export class StoredSessions {
   async change(
     id: string,
     createRevision: number,
-    apply: (stored: Fields) => Fields,
-    ttlMs: number,
+    apply: (stored: Fields) => { readonly data: Fields; readonly ttlMs: number },
   ): Promise<void> {
     for (;;) {
       const stored = await this.read(id);
       if (stored?.first.createRevision !== createRevision) return;
-      const parts = partsOf(id, apply(stored.data));
+      const { data, ttlMs } = apply(stored.data);
+      const parts = partsOf(id, data);
       const growth = Math.max(parts.length - stored.partCount, 0);
       if (growth > 0) {
         await this.#refresh();
@@ -119,9 +119,14 @@ export class StoredSessions {
   }
 
   /** Extends a session's TTL. A put comes first, since `op.expire` fails during an upgrade. */
-  async touch(id: string, cookie: object | undefined, ttlMs: number): Promise<void> {
+  async touch(
+    id: string,
+    cookie: object | undefined,
+    ttlMs: number,
+    isOutdated: (stored: Fields) => boolean,
+  ): Promise<void> {
     const stored = await this.read(id);
-    if (stored === undefined) return;
+    if (stored === undefined || isOutdated(stored.data)) return;
     const { first } = stored;
     // The first touch always writes: see `OldestSessions`.
     if (first.version > 1 && (first.ttlMs ?? 0) >= FRESH_SHARE * ttlMs) return;

@@ -2,7 +2,7 @@
  * Keeps a log's blocks and records under keys of a LevelDB, and its snapshots in files beside
  * LevelDB's own.
  */
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ClassicLevel } from 'classic-level';
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
@@ -15,7 +15,9 @@ import {
   endCreation,
   lockPath,
   makeDirectory,
+  noStoreError,
   OWNER,
+  readCopy,
   SnapshotFiles,
   dataDirectoryError,
   writeFailure,
@@ -24,6 +26,7 @@ import type {
   BlockChange,
   BlockMedium,
   KeyRange,
+  MediumReader,
   PathLock,
   RecordName,
   StoreLayout,
@@ -46,6 +49,9 @@ const COMPACT_AFTER_BYTES = 256 * 1024 * 1024;
  * is localized.
  */
 const FULL_DISK = /: [\w ]*(?:no space left|quota exceeded|not enough space)[\w ]*\.?\s*$/i;
+
+/** The names of the store's marker, and of the files that hold the database's content. */
+const CONTENT = /^(?:HOLDFAST|CURRENT|MANIFEST-\d+|\d+\.(?:log|ldb|sst))$/;
 
 type Batch =
   | { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }
@@ -170,6 +176,21 @@ export class LevelMedium implements BlockMedium {
     return state === 'absent'
       ? []
       : ['an interrupted creation of the store was started again: no action is needed'];
+  }
+
+  openReader(): Promise<MediumReader> {
+    const { path } = this.#options;
+    if (directoryState(path, LAYOUT) !== 'store') throw noStoreError(path);
+    return readCopy({
+      path,
+      ownerFile: join(path, OWNER),
+      files: () =>
+        readdirSync(path)
+          .filter((name) => CONTENT.test(name))
+          .map((name) => join(path, name)),
+      snapshots: this.#snapshots,
+      mediumIn: (directory) => new LevelMedium({ ...this.#options, path: directory }),
+    });
   }
 
   /**

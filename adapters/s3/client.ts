@@ -31,12 +31,16 @@ export async function loadSdk(name = '@aws-sdk/client-s3'): Promise<Sdk> {
 
 export function defaultClient({ S3Client }: Sdk): sdk.S3Client {
   const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, AWS_REGION, AWS_DEFAULT_REGION } = process.env;
-  const hasEndpoint = Boolean(AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL);
+  const endpoint = AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL;
+  const hasEndpoint = Boolean(endpoint);
+  const ignoresEndpoint = process.env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] === 'true';
   const hasBucketInHost = process.env['AWS_S3_FORCE_PATH_STYLE']?.trim().toLowerCase() === 'false';
   const usual = 'us-east-1';
   let found: Promise<string> | undefined;
   const ofProfile = () => (found ??= new S3Client({}).config.region().catch(() => usual));
   return new S3Client({
+    // Older clients do not read these variables, and would send the backups to Amazon.
+    ...(endpoint && !ignoresEndpoint && { endpoint }),
     region: AWS_REGION || AWS_DEFAULT_REGION || (hasEndpoint ? usual : ofProfile),
     followRegionRedirects: true,
     forcePathStyle: hasEndpoint && !hasBucketInHost,
@@ -44,6 +48,23 @@ export function defaultClient({ S3Client }: Sdk): sdk.S3Client {
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
   });
+}
+
+/** Sets the header itself, since clients before 3.635 silently drop the field `IfNoneMatch`. */
+export function putIfAbsent(
+  { PutObjectCommand }: Sdk,
+  input: sdk.PutObjectCommandInput,
+): sdk.PutObjectCommand {
+  const command = new PutObjectCommand(input);
+  command.middlewareStack.add(
+    (next) => (call) => {
+      (call.request as { headers: Record<string, string> }).headers['if-none-match'] = '*';
+      return next(call);
+    },
+    // The request is signed in a later step.
+    { step: 'build' },
+  );
+  return command;
 }
 
 /** Throws the error for a provider that has rejected `If-None-Match`. No retry can succeed. */

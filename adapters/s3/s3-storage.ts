@@ -5,11 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { CompletedPart, S3Client } from '@aws-sdk/client-s3';
 import type { BackupStorage, StoredFile } from '../../src/backups/index.ts';
 import { HoldfastError, MIB } from '../../src/base/index.ts';
-import { defaultClient, explain, lacksConditions, type Sdk } from './client.ts';
+import { defaultClient, explain, lacksConditions, putIfAbsent, type Sdk } from './client.ts';
 
 /** The smallest part that S3 takes. All but the last have this size, which R2 requires. */
 const PART_BYTES = 5 * MIB;
 const [CREATE_ATTEMPTS, CONFLICT_PAUSE_MS, CLEAN_UP_MS] = [4, 100, 2_000];
+const LOOKALIKES_MS = 5_000;
 
 export class S3Storage implements BackupStorage {
   readonly address: string;
@@ -35,6 +36,30 @@ export class S3Storage implements BackupStorage {
   /** Returns a storage within this one, whose files this one does not list. */
   folder(name: string): S3Storage {
     return new S3Storage(this.#sdk, `${this.address}/${name}`, this.#client);
+  }
+
+  /** Resolves to the storages in this bucket whose prefix differs from the own in one folder. */
+  async lookalikes(isAlike: (one: string, other: string) => boolean): Promise<BackupStorage[]> {
+    const { Bucket, Prefix } = this.#folder;
+    const folders = Prefix.split('/').slice(0, -1);
+    const found = folders.map(async (own, depth) => {
+      const names = await this.#foldersIn([...folders.slice(0, depth), ''].join('/'));
+      const paths = names.flatMap((name) =>
+        isAlike(name, own) ? [folders.with(depth, name)] : [],
+      );
+      return paths.map((path) => `s3://${Bucket}/${path.join('/')}`);
+    });
+    const addresses = (await Promise.all(found)).flat();
+    return addresses.map((address) => new S3Storage(this.#sdk, address, this.#client));
+  }
+
+  /** Resolves to the first thousand, or to none if the credentials do not cover that prefix. */
+  async #foldersIn(parent: string): Promise<string[]> {
+    const input = { Bucket: this.#folder.Bucket, Prefix: parent, Delimiter: '/' };
+    const list = new this.#sdk.ListObjectsV2Command(input);
+    const abortSignal = AbortSignal.timeout(LOOKALIKES_MS);
+    const page = await this.#client.send(list, { abortSignal }).catch(() => undefined);
+    return (page?.CommonPrefixes ?? []).map(({ Prefix = '' }) => Prefix.slice(parent.length, -1));
   }
 
   async list(abortSignal: AbortSignal): Promise<StoredFile[]> {
@@ -95,10 +120,10 @@ export class S3Storage implements BackupStorage {
   }
 
   async create(name: string, Body: Uint8Array, abortSignal: AbortSignal): Promise<boolean> {
-    const input = { ...this.#object(name), ...content(Body), IfNoneMatch: '*' };
+    const input = { ...this.#object(name), ...content(Body) };
     for (let attempt = 1; ; attempt++) {
       try {
-        await this.#client.send(new this.#sdk.PutObjectCommand(input), { abortSignal });
+        await this.#client.send(putIfAbsent(this.#sdk, input), { abortSignal });
         return true;
       } catch (error) {
         const status: unknown = Object(error).$metadata?.httpStatusCode;

@@ -1,5 +1,5 @@
 /** Checks a store's files before SQLite may change them, and translates SQLite's errors. */
-import { closeSync, existsSync, openSync, readSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readSync, rmSync, statSync } from 'node:fs';
 import type Database from 'better-sqlite3';
 import { HoldfastError, needsNewerRelease, NewerFormatError } from '../../src/base/index.ts';
 import {
@@ -43,6 +43,15 @@ export function asHoldfastError(error: unknown, path: string): unknown {
     return corruptDataError('entry', `${path}: ${error.message}`);
   }
   return new HoldfastError('disk-failed', `${path}: ${error.message} (${code})`, options);
+}
+
+/** Throws if the database is missing or has no bytes, although it has acknowledged writes. */
+export function checkNotLost(path: string): void {
+  if (!existsSync(`${path}-acknowledged`)) return;
+  if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 0) return;
+  const found = `${path} is missing or empty, but the files beside it show that it had data`;
+  const remedy = `put a whole copy there. To begin without those data, delete ${path}*`;
+  throw new HoldfastError('data-directory', `${found}: ${remedy}`);
 }
 
 /** Checks an existing file before SQLite may change it. Returns whether the file exists. */

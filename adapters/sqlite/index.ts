@@ -3,7 +3,6 @@
 import Database from 'better-sqlite3';
 import { HoldfastError, optionNames, checkKnownOptions } from '../../src/base/index.ts';
 import { BackedLogStore, BlockBackend, setLocation, storePath } from '../../src/log-store/index.ts';
-import { checkDriverVersion } from './driver-version.ts';
 import { SqliteMedium } from './sqlite-medium.ts';
 
 export interface SqliteLogStoreOptions {
@@ -34,7 +33,6 @@ export class SqliteLogStore extends BackedLogStore {
     checkKnownOptions('SqliteLogStore', options, NAMES);
     const path = storePath(options.path, 'sqlite');
     const synchronous = checkSynchronous(options.synchronous);
-    checkDriverVersion(import.meta.url);
     super(new BlockBackend(new SqliteMedium({ Database, path, synchronous })));
     setLocation(this, 'sqlite', path);
   }

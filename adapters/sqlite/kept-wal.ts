@@ -1,32 +1,51 @@
 /**
- * Keeps the write-ahead log (WAL) through a close. SQLite deletes it then, even on a full disk,
- * since a checkpoint overwrites pages in place. If the database still says that it needs its WAL,
- * it would count as damaged from then on.
+ * Keeps the write-ahead log (WAL) through a close, by a hard link. SQLite deletes the WAL then,
+ * even on a full disk, since a checkpoint overwrites pages in place. If the database still says
+ * that it needs its WAL, it would count as damaged from then on.
+ *
+ * The driver closes the database by itself when a Worker ends, which can happen at any moment. So
+ * the link must exist for as long as the database may say so.
  */
 import { existsSync, linkSync, renameSync, rmSync } from 'node:fs';
 import { writeFailure } from '../../src/log-store/index.ts';
-import { hasFrames } from './wal-check.ts';
 
-export function keepingWal(path: string, close: () => void): void {
-  tryTo(() => hasFrames(path) && linkSync(path, `${path}-kept`));
-  close();
-  tryTo(() => restoreKeptWal(path));
-}
+export class KeptWal {
+  readonly #path: string;
+  readonly #link: string;
 
-/** Also completes a `keepingWal` that was interrupted. */
-export function restoreKeptWal(path: string): void {
-  const kept = `${path}-kept`;
-  if (!existsSync(kept)) return;
-  try {
-    if (existsSync(path)) rmSync(kept);
-    else renameSync(kept, path);
-  } catch (error) {
-    throw writeFailure('sqlite', error);
+  constructor(path: string) {
+    this.#path = path;
+    this.#link = `${path}-kept`;
+  }
+
+  keep(): void {
+    tryTo(() => linkSync(this.#path, this.#link));
+  }
+
+  /** A link that stays does no harm: it has every write of the WAL. */
+  release(): void {
+    tryTo(() => rmSync(this.#link, { force: true }));
+  }
+
+  /** Puts a kept WAL back, if a close has deleted it. */
+  restore(): void {
+    if (!existsSync(this.#link)) return;
+    try {
+      if (existsSync(this.#path)) rmSync(this.#link);
+      else renameSync(this.#link, this.#path);
+    } catch (error) {
+      throw writeFailure('sqlite', error);
+    }
+  }
+
+  /** The store must be closed whatever fails. The next start tries again. */
+  restoreAfterClose(): void {
+    tryTo(() => this.restore());
   }
 }
 
-/** The database must be closed whatever fails. */
-function tryTo(step: () => unknown): void {
+/** A store also works on a file system without hard links. */
+function tryTo(step: () => void): void {
   try {
     step();
   } catch {

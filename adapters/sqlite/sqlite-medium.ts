@@ -3,7 +3,7 @@
  * it.
  */
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type Database from 'better-sqlite3';
 import { HoldfastError } from '../../src/base/index.ts';
 import {
@@ -11,23 +11,33 @@ import {
   lockPath,
   checkStoreKind,
   makeDirectory,
+  noStoreError,
+  readCopy,
   ScanPauses,
   SnapshotFiles,
-  startDiskThread,
+  releaseDiskThreads,
+  retainDiskThreads,
   dataDirectoryError,
   realPathOf,
   writeFailure,
 } from '../../src/log-store/index.ts';
-import type { BlockChange, BlockMedium, PathLock, RecordName } from '../../src/log-store/index.ts';
+import type {
+  BlockChange,
+  BlockMedium,
+  MediumReader,
+  PathLock,
+  RecordName,
+} from '../../src/log-store/index.ts';
 import {
   APPLICATION_ID,
   asHoldfastError,
   checkHeader,
+  checkNotLost,
   checkWal,
   LAYOUT_VERSION,
   type BlockRow,
 } from './file-checks.ts';
-import { keepingWal, restoreKeptWal } from './kept-wal.ts';
+import { KeptWal } from './kept-wal.ts';
 import { hasFrames, settleWal } from './wal-check.ts';
 import { WalSync } from './wal-sync.ts';
 
@@ -48,8 +58,8 @@ const NEEDED = Buffer.from('needed');
 const MOVED = Buffer.from('moved');
 
 /**
- * This must be one call of the driver. A Worker can be terminated between two calls, and the driver
- * then closes the database, which would delete a WAL that is still marked as needed.
+ * This is one call of the driver, since a Worker can be terminated between two calls. Only a failed
+ * checkpoint then depends on `KeptWal`, which needs a file system with hard links.
  */
 const CHECKPOINT = `
   REPLACE INTO record VALUES ('${JOURNAL_RECORD}', x'${NEEDED.toString('hex')}');
@@ -58,7 +68,11 @@ const CHECKPOINT = `
 `;
 
 /** The store's files besides its snapshots, in the order in which `destroy` deletes them. */
-const SUFFIXES = '-acknowledged,,-wal-kept,-wal,-shm,-journal,-owner,-owner.held,-probe'.split(',');
+const SUFFIXES =
+  '-acknowledged,,-wal-kept,-wal,-shm,-journal,-owner,-owner.held,-probe,-holder.json'.split(',');
+
+/** The files that hold the database's content. */
+const CONTENT_SUFFIXES = ['', '-wal', '-wal-kept', '-journal'];
 
 const SCHEMA = `
   CREATE TABLE record (name TEXT PRIMARY KEY, bytes BLOB NOT NULL) WITHOUT ROWID;
@@ -113,6 +127,7 @@ export class SqliteMedium implements BlockMedium {
   readonly syncsAtOpen = true;
   readonly #options: SqliteMediumOptions;
   readonly #snapshots: SnapshotFiles;
+  readonly #keptWal: KeptWal;
   #db: Database.Database | undefined;
   #statements: Statements | undefined;
   #wal: WalSync | undefined;
@@ -133,6 +148,7 @@ export class SqliteMedium implements BlockMedium {
     }
     this.#options = { ...options, path };
     this.#snapshots = new SnapshotFiles(`${path}-snapshot-`);
+    this.#keptWal = new KeptWal(`${path}-wal`);
   }
 
   get markPath(): string {
@@ -151,15 +167,19 @@ export class SqliteMedium implements BlockMedium {
 
   async open(identity: Uint8Array): Promise<readonly string[]> {
     const { path } = this.#options;
-    startDiskThread();
+    retainDiskThreads(this);
     checkStoreKind(path, this.kind);
+    checkNotLost(path);
     makeDirectory(dirname(path));
     await this.#takeLock();
-    restoreKeptWal(`${path}-wal`);
+    this.#keptWal.restore();
     if (checkHeader(path)) checkWal(path, this.#options.Database);
     const hadLog = hasFrames(`${path}-wal`);
+    // The `journal` record is unknown until the database is open.
+    if (hadLog) this.#keptWal.keep();
     this.#openDatabase(identity);
     this.#checkJournal(hadLog);
+    this.#keptWal.release();
     this.#wal = new WalSync(`${path}-wal`);
     try {
       settleWal(`${path}-wal`);
@@ -167,6 +187,21 @@ export class SqliteMedium implements BlockMedium {
       throw writeFailure(this.kind, error);
     }
     return [];
+  }
+
+  openReader(): Promise<MediumReader> {
+    const { path } = this.#options;
+    checkStoreKind(path, this.kind);
+    checkNotLost(path);
+    if (!existsSync(path)) throw noStoreError(path);
+    return readCopy({
+      path,
+      ownerFile: `${path}-owner`,
+      files: () => CONTENT_SUFFIXES.map((suffix) => path + suffix).filter(existsSync),
+      snapshots: this.#snapshots,
+      mediumIn: (directory) =>
+        new SqliteMedium({ ...this.#options, path: join(directory, basename(path)) }),
+    });
   }
 
   /** Locks the database file. Creates it if necessary, since the lock is keyed on its inode. */
@@ -294,7 +329,7 @@ export class SqliteMedium implements BlockMedium {
       for (const { from, through } of change.removed) sql.removeBlocks.run(from, through);
       for (const { first, bytes } of change.added) sql.putBlock.run(first, bytes);
     });
-    this.#isMarkedNeeded = false;
+    this.#noteMoved();
     this.#loggedBytes += PAGE_BYTES * change.records.length;
     for (const { bytes } of change.added) this.#loggedBytes += PAGE_BYTES + bytes.length;
     if (this.#syncs) await this.#wal?.run();
@@ -306,8 +341,9 @@ export class SqliteMedium implements BlockMedium {
   #checkpoint(): void {
     try {
       this.#isMarkedNeeded = true;
+      this.#keptWal.keep();
       this.#db!.exec(CHECKPOINT);
-      this.#isMarkedNeeded = false;
+      this.#noteMoved();
       this.#loggedBytes = 0;
     } catch {
       // Committed data are safe in the write-ahead log. The next commit retries the checkpoint.
@@ -321,6 +357,11 @@ export class SqliteMedium implements BlockMedium {
   #markMoved({ putRecord }: Statements): void {
     if (!this.#isMarkedNeeded) return;
     putRecord.run(JOURNAL_RECORD, MOVED);
+    this.#noteMoved();
+  }
+
+  #noteMoved(): void {
+    if (this.#isMarkedNeeded) this.#keptWal.release();
     this.#isMarkedNeeded = false;
   }
 
@@ -357,19 +398,20 @@ export class SqliteMedium implements BlockMedium {
     try {
       if (this.#statements !== undefined) this.#markMoved(this.#statements);
     } catch {
-      // The WAL is kept below, and the next start tries again.
+      // The WAL stays kept, and the next start tries again.
     }
     this.#statements = undefined;
     if (this.#wal?.hasFailed === true) this.#settle();
-    const db = this.#db;
-    // After a failed `open` the record is unknown.
-    const mayNeedWal = this.#isMarkedNeeded || this.#wal === undefined;
-    if (db !== undefined && mayNeedWal) keepingWal(`${this.#options.path}-wal`, () => db.close());
-    else db?.close();
+    this.#db?.close();
+    // Without the lock, a link belongs to the store's owner.
+    if (this.#lock !== undefined && this.ownershipLost() === undefined) {
+      this.#keptWal.restoreAfterClose();
+    }
     this.#isMarkedNeeded = false;
     this.#db = undefined;
     this.#wal?.close();
     this.#wal = undefined;
+    releaseDiskThreads(this);
     const lock = this.#lock;
     this.#lock = undefined;
     await lock?.release();

@@ -79,6 +79,8 @@ export class BenchCluster {
       store,
       directory,
       serveArguments: [
+        // Some rows enable authentication, and measure it without TLS.
+        '--insecure',
         ...settings.flatMap((setting) => ['--set', setting]),
         ...(options.servesEtcd === true ? ['--etcd', 'on'] : []),
       ],

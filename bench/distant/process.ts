@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { pathToFileURL } from 'node:url';
 import type * as Library from '../../src/index.ts';
+import { startReplica } from '../first-deploy.ts';
 
 export interface ReplicaSpec {
   readonly library: string;
@@ -30,14 +31,14 @@ async function backupOf(count: number): Promise<string> {
   return `${path}.hfb`;
 }
 
-const node = await Holdfast.start({
+const options = {
   ...addresses,
-  create: megabytes !== undefined,
   ...(megabytes !== undefined && { restore: await backupOf(megabytes) }),
   store: new FileLogStore({ path }),
   // Releases without services give votes at once, and reject this setting.
   settings: 'service' in Holdfast ? { voteDelayMs: 1 } : {},
   log,
-});
+};
+const node = await startReplica(library, options, megabytes !== undefined);
 process.on('message', () => process.send!(node.status()));
 process.send!(node.status());

@@ -2,7 +2,7 @@
  * A plain HTTP service that may import a package, and start a lone replica. It runs in a project
  * that has the package installed, and prints what it has used.
  */
-const { name, address, idleMs } = JSON.parse(process.argv[2]);
+const { name, address, idleMs, create } = JSON.parse(process.argv[2]);
 
 function cpuMs() {
   const { user, system } = process.cpuUsage();
@@ -11,7 +11,14 @@ function cpuMs() {
 
 function startReplica({ Holdfast, MemoryLogStore }) {
   const store = new MemoryLogStore();
-  const options = { discover: [address], listen: address, create: true, store, log() {} };
+  const options = {
+    discover: [address],
+    listen: address,
+    voters: 1,
+    ...(create && { create }),
+    store,
+    log() {},
+  };
   // 0.5.0 has no services.
   return Holdfast.service === undefined
     ? Holdfast.start({ ...options, clusterName: 'bench' })

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type * as Library from '../../src/index.ts';
 import { freeAddresses } from '../../test/support/ports.ts';
+import { startReplica } from '../first-deploy.ts';
 import { runProgram } from '../run-program.ts';
 
 export interface JoiningSpec {
@@ -14,16 +15,17 @@ export interface JoiningSpec {
 
 const CALLERS = 500;
 const spec = JSON.parse(process.argv[2]!) as JoiningSpec;
-const { Holdfast, MemoryLogStore }: typeof Library = await import(pathToFileURL(spec.library).href);
+const { MemoryLogStore }: typeof Library = await import(pathToFileURL(spec.library).href);
 
 const addresses = spec.addresses ?? (await freeAddresses(1));
-const node = await Holdfast.start({
+const options = {
   discover: () => addresses,
   listen: addresses.at(-1)!,
-  create: spec.addresses === undefined,
+  voters: 1,
   store: new MemoryLogStore(),
   log: () => {},
-});
+};
+const node = await startReplica(spec.library, options, spec.addresses === undefined);
 
 async function ageAndJoin(): Promise<unknown> {
   const queue = node.jobs.queue('mails');

@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Library from '../../src/index.ts';
+import { startReplica } from '../first-deploy.ts';
 import type { JobsRequest, JobsSpec } from './spec.ts';
 
 const CONCURRENCY = 16;
@@ -18,10 +19,10 @@ let done = 0;
 const handler = async (): Promise<void> => void done++;
 
 async function ofHoldfast({ addresses, number, directory, system }: JobsSpec): Promise<Actions> {
-  const { FileLogStore, Holdfast }: typeof Library = await import(pathToFileURL(spec.library).href);
+  const { FileLogStore }: typeof Library = await import(pathToFileURL(spec.library).href);
   const store = new FileLogStore({ path: join(directory, String(number)) });
-  const options = { discover: addresses, listen: addresses[number]!, create: true, store };
-  const { jobs } = await Holdfast.start({ ...options, log: () => undefined });
+  const options = { discover: addresses, listen: addresses[number]!, store, log: () => undefined };
+  const { jobs } = await startReplica(spec.library, options, number === 0);
   const queue = jobs.queue('noop');
   if (system === 'holdfast') {
     queue.work(handler, { concurrency: CONCURRENCY });

@@ -11,7 +11,8 @@ import { MemberCalls } from '../../src/client/link/member-calls.ts';
 import { RegistryClient } from '../../src/client/registry-client.ts';
 import { tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
 import type { HoldfastNode } from '../../src/index.ts';
-import { library } from './library.ts';
+import { startReplica } from '../first-deploy.ts';
+import { library, LIBRARY_FILE } from './library.ts';
 import type { LoadRequest, LoadSpec } from './load-spec.ts';
 
 type Wanted = Pick<LoadSpec, 'endpoints' | 'route' | 'login'> & { readonly connections: number };
@@ -29,9 +30,9 @@ export class Clients {
 
   async embed({ discover, listen, path }: LoadRequest & { type: 'embed' }): Promise<void> {
     const store = new library.FileLogStore({ path });
-    const options = { discover, listen, create: true, store, log: () => undefined };
+    const options = { discover, listen, store, log: () => undefined };
     const registry = { requestTimeout: TIMEOUT_MS };
-    this.node = await library.Holdfast.start({ ...options, registry });
+    this.node = await startReplica(LIBRARY_FILE, { ...options, registry }, listen === discover[0]);
   }
 
   async of({ endpoints, route, login, connections }: Wanted): Promise<Registry[]> {

@@ -5,4 +5,5 @@
 import { pathToFileURL } from 'node:url';
 import type * as Library from '../../src/index.ts';
 
-export const library: typeof Library = await import(pathToFileURL(process.argv[2]!).href);
+export const LIBRARY_FILE: string = process.argv[2]!;
+export const library: typeof Library = await import(pathToFileURL(LIBRARY_FILE).href);

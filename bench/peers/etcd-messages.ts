@@ -20,7 +20,7 @@ function varint(value: number): number[] {
   return bytes;
 }
 
-function message(...fields: readonly Field[]): Buffer {
+export function message(...fields: readonly Field[]): Buffer {
   const parts = fields.flatMap(([number, value]): Uint8Array[] => {
     if (typeof value === 'number') return [Buffer.from([...varint(number * 8), ...varint(value)])];
     const bytes = typeof value === 'string' ? Buffer.from(value) : value;

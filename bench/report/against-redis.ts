@@ -3,7 +3,7 @@ import { medians, ratio, type Row } from '../measure/figures.ts';
 import { nameOfEarlier } from '../rows/family.ts';
 import { number } from './number.ts';
 
-const PROCESSES = ['has the store', 'beside it', 'leader', 'follower'];
+const PROCESSES = ['has the store', 'beside it', 'with a thread', 'leader', 'follower'];
 
 /**
  * Returns a table in Markdown, or nothing if Redis was not measured. The ratios of the `earlier`
@@ -16,7 +16,7 @@ export function redisTable(all: readonly Row[], earlier: string | undefined): st
     .map((redis) => `| ${cellsOf(redis, rows, earlier).join(' | ')} |`);
   if (lines.length === 0) return '';
   const titles = `| | Redis, a second | ${PROCESSES.join(' | ')} |`;
-  return `${[titles, '|---|--:|--:|--:|--:|--:|', ...lines].join('\n')}\n`;
+  return `${[titles, '|---|--:|--:|--:|--:|--:|--:|', ...lines].join('\n')}\n`;
 }
 
 function cellsOf(redis: Row, rows: readonly Row[], earlier: string | undefined): string[] {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Figures } from '../measure/figures.ts';
 import { measured } from '../package.ts';
-import { ask, Deployment, replicaVariables, startRedisClient } from '../service/processes.ts';
+import { ask, Deployment, startReplicas, startRedisClient } from '../service/processes.ts';
 import type { BusyReport, ServiceCall, ServiceRequest } from '../service/spec.ts';
 import { makeWorkspace, removeWorkspace } from '../workspace.ts';
 import type { Bench, Family } from './family.ts';
@@ -34,7 +34,7 @@ async function startCallers(all: Deployment, folder: string, hasThread: boolean)
     [HOLDER, await start(machine)],
     [BESIDE, await start(machine)],
   ]);
-  const replicas = await Promise.all((await replicaVariables()).map(start));
+  const replicas = await startReplicas(spec.library, start);
   for (const role of ['leader', 'follower']) roles.set(role, await all.withRole(role, replicas));
   return Array.from(roles, ([role, child]): Caller => {
     return { role, name: hasThread ? `${role}, thread` : role, child };

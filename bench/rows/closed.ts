@@ -55,7 +55,7 @@ async function contest(
     const as = (login: Login | undefined): Contestant<LoadPoint> => ({
       name: `${store} ${login === undefined ? 'open' : 'closed'}`,
       measure: async ({ inFlight }) => {
-        await (login === undefined ? access.open() : access.close());
+        await (login === undefined ? access.disableAuth() : access.enableAuth());
         return await client.load({ ...load, route: 'leader', inFlight, login }, () =>
           cluster.cpuMs(),
         );

@@ -10,6 +10,7 @@ import { getEndpoints, putEndpoints } from './endpoints.ts';
 import { etcdGets, etcdPuts, etcdWatches } from './etcd-api.ts';
 import { failover } from './failover.ts';
 import type { Family } from './family.ts';
+import { features } from './features.ts';
 import { footprint } from './footprint.ts';
 import { idle, idleAged } from './idle.ts';
 import { inProcess, stateMachines } from './in-process.ts';
@@ -39,6 +40,7 @@ export const FAMILIES: readonly Family[] = [
   embeddedPuts,
   embeddedGets,
   service,
+  features,
   busy,
   overload,
   sharedKey,

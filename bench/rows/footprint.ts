@@ -1,9 +1,11 @@
 /** Measures what the installed package takes from a service: disk, time to start, and memory. */
 import { execFile } from 'node:child_process';
 import { cpSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { initFor, takesCreate } from '../first-deploy.ts';
 import type { Figures } from '../measure/figures.ts';
 import { inRounds, type Contestant, type Point } from '../measure/rounds.ts';
 import { measured } from '../package.ts';
@@ -39,7 +41,12 @@ async function measureStart(project: string, name: string, idleMs: number): Prom
     JSON.parse(await outputOf(project, process.execPath, 'program.mjs', JSON.stringify(spec)));
   if (name !== 'holdfast') return { importMs: (await start({ name }))['importMs']! };
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-  const { megabytes, ...times } = await start({ name, address, idleMs });
+  const library = createRequire(join(project, 'program.mjs')).resolve(name);
+  const create = await takesCreate(library);
+  const [{ megabytes, ...times }] = await Promise.all([
+    start({ name, address, idleMs, create }),
+    initFor(library, { discover: address, cluster: 'bench' }),
+  ]);
   return { ...times, idleMb: megabytes! - (await start({}))['megabytes']! };
 }
 

@@ -6,7 +6,7 @@ import type { Point } from '../measure/rounds.ts';
 import { OVERLOAD_CALLS, type OverloadCall, type OverloadRequest } from '../overload/spec.ts';
 import { measured } from '../package.ts';
 import { responseOf } from '../run-program.ts';
-import { forkProgram, replicaVariables } from '../service/processes.ts';
+import { forkProgram, startReplicas } from '../service/processes.ts';
 import { end, makeWorkspace, removeWorkspace } from '../workspace.ts';
 import { contest, nameOfEarlier, stateless, type Bench, type Family } from './family.ts';
 
@@ -44,7 +44,7 @@ async function inNewService(
   };
   try {
     if (setup === 'replicas') {
-      await Promise.all((await replicaVariables()).map(start));
+      await startReplicas(library, start);
       if ((await ask<string>(processes[0]!, 'role')) === 'leader') processes.reverse();
     } else {
       const variables = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: directory };

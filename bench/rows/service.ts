@@ -1,12 +1,13 @@
 /** Measures the calls of each kind of process of `Holdfast.service`, beside those of Redis. */
 import type { ChildProcess } from 'node:child_process';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Figures } from '../measure/figures.ts';
 import { inRounds, type Contestant, type Point } from '../measure/rounds.ts';
 import { cpuMsOfAll } from '../measure/usage.ts';
 import type { BenchOptions } from '../options.ts';
 import { measured } from '../package.ts';
-import { ask, Deployment, replicaVariables, startRedisClient } from '../service/processes.ts';
+import { ask, Deployment, startReplicas, startRedisClient } from '../service/processes.ts';
 import type { ServiceCall, ServiceLoad, ServiceSpec, Turn } from '../service/spec.ts';
 import { makeWorkspace, removeWorkspace } from '../workspace.ts';
 import { nameOfEarlier, type Bench, type Family } from './family.ts';
@@ -14,7 +15,7 @@ import { nameOfEarlier, type Bench, type Family } from './family.ts';
 /** Puts come first, since they write the keys that gets read. */
 const CALLS: readonly ServiceCall[] = ['put', 'get', 'local get', 'withLock'];
 const IN_FLIGHT = [100, 1];
-/** Up to nine processes take turns at eight points, so each gets only this share of `--time`. */
+/** Up to eleven processes take turns at eight points, so each gets only this share of `--time`. */
 const TIME_SHARE = 1 / 6;
 /** The unmeasured turns before each point. A rate rises for 6 s, while code is compiled. */
 const REHEARSALS = 12;
@@ -49,15 +50,27 @@ async function ofOneMachine(spec: ServiceSpec, directory: string): Promise<Calle
   ];
 }
 
-async function ofReplicas(spec: ServiceSpec): Promise<Caller[]> {
+async function withThread(spec: ServiceSpec, directory: string): Promise<Caller> {
+  const variables = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: directory };
+  const machine = new Deployment();
+  const holder = await machine.start(spec, { ...variables, HOLDFAST_THREAD: 'true' });
+  return contestantOf(machine, 'with a thread', holder);
+}
+
+async function ofReplicas(spec: ServiceSpec, directory: string): Promise<Caller[]> {
   const replicas = new Deployment();
-  await Promise.all((await replicaVariables()).map((variables) => replicas.start(spec, variables)));
+  await startReplicas(spec.library, (variables) => replicas.start(spec, variables), directory);
   return ['leader', 'follower'].map((role) => contestantOf(replicas, role, role));
 }
 
 async function ofBuild(library: string, directory: string): Promise<Caller[]> {
   const spec = { system: 'holdfast', library } as const;
-  return [...(await ofOneMachine(spec, directory)), ...(await ofReplicas(spec))];
+  await mkdir(directory);
+  return [
+    ...(await ofOneMachine(spec, join(directory, 'shared'))),
+    await withThread(spec, join(directory, 'thread')),
+    ...(await ofReplicas(spec, directory)),
+  ];
 }
 
 function pointsOf(options: BenchOptions): ServicePoint[] {
@@ -92,7 +105,7 @@ async function run({ options, earlier, onRow, onFailure }: Bench): Promise<void>
 
 export const service: Family = {
   name: 'service',
-  about: 'Holdfast.service: two processes on one file store; three replicas in memory, with TLS',
+  about: 'Holdfast.service: two processes on one file store; one with a thread; three replicas',
   columns: [
     { figure: 'perSecond', title: 'per s', digits: 0 },
     { figure: 'micros', title: 'all processes us', digits: 1 },

@@ -4,12 +4,12 @@ import { randomUUID } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import type * as Library from '../../src/index.ts';
+import { RELEASE } from './spec.ts';
 import type { BusyReport, ServiceCall, ServiceRequest, ServiceSpec, Turn } from './spec.ts';
 
 const VALUE = 'v'.repeat(256);
 const TIMED_KEYS = 100;
 const LOCK_TTL_MS = 10_000;
-const RELEASE = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])";
 
 interface System extends Record<ServiceCall, (key: string) => Promise<unknown>> {
   role(): string;

@@ -1,9 +1,11 @@
 /** Starts the processes of a service. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { cachedPackage } from '../cached-packages.ts';
+import { initFor } from '../first-deploy.ts';
 import { startRedis } from '../peers/redis.ts';
 import { responseOf } from '../run-program.ts';
 import { adopt, end } from '../workspace.ts';
@@ -22,15 +24,30 @@ export function forkProgram(
   return adopt(fork(program, [JSON.stringify(spec)], { env }));
 }
 
-/** Returns the variables of each of three replicas in memory. */
-export async function replicaVariables(): Promise<NodeJS.ProcessEnv[]> {
+/**
+ * Begins a cluster of three replicas. `start` gets the variables of each.
+ * @param directory has the disks; without it the replicas keep their data in memory
+ */
+export async function startReplicas<T>(
+  library: string,
+  start: (variables: NodeJS.ProcessEnv) => Promise<T>,
+  directory?: string,
+): Promise<T[]> {
   const addresses = (await freePorts(REPLICAS)).map((port) => `127.0.0.1:${port}`);
   const secret = randomBytes(32).toString('hex');
-  return addresses.map((address) => ({
+  const variablesOf = (address: string, at: number): NodeJS.ProcessEnv => ({
     HOLDFAST_DISCOVER: addresses.join(),
-    HOLDFAST_SECRET: secret,
     HOLDFAST_LISTEN: address,
-  }));
+    HOLDFAST_SECRET: secret,
+    ...(directory === undefined
+      ? { HOLDFAST_MAY_LOSE_DATA: 'true' }
+      : { HOLDFAST_DATA: join(directory, `replica-${at}`) }),
+  });
+  const [replicas] = await Promise.all([
+    Promise.all(addresses.map((address, at) => start(variablesOf(address, at)))),
+    initFor(library, { discover: addresses, cluster: 'bench', secret }),
+  ]);
+  return replicas;
 }
 
 export function ask<T>(child: ChildProcess, request: ServiceRequest): Promise<T> {

@@ -32,3 +32,7 @@ export type ServiceRequest =
   | 'report'
   | { readonly blockMs: number }
   | { readonly timed: ServiceCall };
+
+/** The script that releases a lock in Redis. */
+export const RELEASE =
+  "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])";

@@ -1,24 +1,20 @@
 # A Holdfast node with the SQLite store. Build the image from the repository root:
 #   docker build -f deploy/docker/Dockerfile -t holdfast .
 # Configure it with environment variables, such as HOLDFAST_ID=a: see docs/reference/configuration.md.
+# It starts only with HOLDFAST_SECRET or certificates: see docs/operators/how-to/containers.md.
 
-FROM node:24-bookworm AS build
+FROM node:26-bookworm AS build
 WORKDIR /build
 COPY . .
 RUN npm ci --ignore-scripts --no-audit --no-fund && npm pack
 WORKDIR /app
-# Installs the SQLite driver in the version that the tests use, compiles it, and deletes its sources.
+# Installs the SQLite driver in the version that the tests use, and deletes its sources.
 RUN version=$(node -p "require('/build/package.json').devDependencies['better-sqlite3']") \
   && npm install --ignore-scripts --no-audit --no-fund \
     /build/holdfast-*.tgz "better-sqlite3@$version" \
-  && npm run install --prefix node_modules/better-sqlite3 \
-  && cd node_modules/better-sqlite3 \
-  && cp build/Release/better_sqlite3.node /tmp/driver.node \
-  && rm -rf build deps src \
-  && mkdir -p build/Release \
-  && mv /tmp/driver.node build/Release/better_sqlite3.node
+  && rm -rf node_modules/better-sqlite3/deps node_modules/better-sqlite3/src
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 COPY --from=build /app /app
 # A new, empty volume inherits the owner and permissions of /data.
 RUN ln -s /app/node_modules/.bin/holdfast /usr/local/bin/holdfast \

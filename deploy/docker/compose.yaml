@@ -1,4 +1,5 @@
 # A three-node cluster on one machine, for trying Holdfast and for development. Run in this directory:
+#   (umask 077; echo "HOLDFAST_SECRET=$(openssl rand -hex 32)" > .env)
 #   docker compose up --build --wait
 #   docker compose exec a holdfast status
 # In production, run each node on its own machine: see docs/operators/how-to/containers.md.
@@ -30,6 +31,7 @@ x-node: &node
     start_period: 60s
 
 x-environment: &environment
+  HOLDFAST_SECRET: ${HOLDFAST_SECRET:?make one with `openssl rand -hex 32`, and write it to .env}
   HOLDFAST_PEERS: a=a:7400,b=b:7400,c=c:7400
   # Lets a stopping node use `stop_grace_period` to save a snapshot, which speeds up its next start.
   HOLDFAST_STOP_TIMEOUT_MS: '30000'
@@ -50,12 +52,12 @@ services:
     environment: { <<: *environment, HOLDFAST_ID: c }
     volumes: ['c:/data']
 
-  # `docker compose --profile monitoring up --wait` adds Prometheus on http://127.0.0.1:9090, with the alerts, and Grafana
-  # with the dashboard on http://127.0.0.1:3000.
+  # These commands add Prometheus with the alerts, and Grafana with the dashboard on http://127.0.0.1:3000:
+  #   echo "METRICS_TOKEN=$(docker compose exec -T a holdfast metrics-token)" >> .env
+  #   docker compose --profile monitoring up --wait
   prometheus:
     profiles: [monitoring]
     image: prom/prometheus:v3.5.0
-    ports: ['127.0.0.1:9090:9090']
     configs:
       - { source: prometheus, target: /etc/prometheus/prometheus.yml }
     volumes:
@@ -65,9 +67,9 @@ services:
     profiles: [monitoring]
     image: grafana/grafana:12.1.0
     ports: ['127.0.0.1:3000:3000']
-    # Any user of this machine can view the dashboard without logging in.
+    # Log in as `admin`, with the token as the password.
     environment:
-      GF_AUTH_ANONYMOUS_ENABLED: 'true'
+      GF_SECURITY_ADMIN_PASSWORD: ${METRICS_TOKEN:-}
     configs:
       - { source: datasource, target: /etc/grafana/provisioning/datasources/holdfast.yaml }
       - { source: dashboards, target: /etc/grafana/provisioning/dashboards/holdfast.yaml }
@@ -89,6 +91,7 @@ configs:
       rule_files: [holdfast.rules.yml]
       scrape_configs:
         - job_name: holdfast
+          authorization: { credentials: '${METRICS_TOKEN:-}' }
           static_configs:
             - targets: ['a:7401', 'b:7401', 'c:7401']
   datasource:

@@ -1,4 +1,4 @@
-# Restricts which pods may connect. Without certificates, any client that reaches port 7400 can read and change all data.
+# Restricts which pods may connect. On port 7400 they also need the secret, or a certificate.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -15,9 +15,6 @@ spec:
   template:
     metadata:
       labels: { app.kubernetes.io/name: holdfast }
-      annotations:
-        prometheus.io/scrape: 'true'
-        prometheus.io/port: '7401'
     spec:
       # Keep this equal to HOLDFAST_STOP_TIMEOUT_MS below.
       terminationGracePeriodSeconds: 60
@@ -51,6 +48,10 @@ spec:
             - name: HOLDFAST_ID
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            # For the node, and for commands run inside the pods.
+            - name: HOLDFAST_SECRET
+              valueFrom:
+                secretKeyRef: { name: holdfast-secret, key: secret }
             # Lets a stopping node use `terminationGracePeriodSeconds` to save a snapshot, which speeds up its next start.
             - name: HOLDFAST_STOP_TIMEOUT_MS
               value: '60000'

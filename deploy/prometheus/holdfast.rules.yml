@@ -111,6 +111,18 @@ groups:
             The two clusters share neither data nor locks, so a lock can have two holders. `holdfast status -w json` shows
             the cluster of each replica. Back up one cluster, stop all its replicas, and delete their stores.
 
+      - alert: HoldfastNeedsOperator
+        expr: max by (job) (holdfast_replica_needs_operator) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          runbook: docs/operators/runbooks/alerts.md#holdfastneedsoperator
+          summary: 'The replicas of {{ $labels.job }} wait for a person'
+          description: >-
+            They accept no write until missing replicas start, or you run a command. Their logs and `holdfast status` name
+            it. Prefer starting the replicas on their disks, since the command may give up acknowledged writes.
+
       - alert: HoldfastClusterRecovered
         expr: time() - max by (job) (holdfast_replica_recovered_timestamp_seconds > 0) < 3600
         labels:
@@ -119,8 +131,8 @@ groups:
           runbook: docs/operators/runbooks/alerts.md#holdfastclusterrecovered
           summary: 'The replicas of {{ $labels.job }} lost their majority, and may have lost writes'
           description: >-
-            A survivor has recovered the cluster with its own data. `holdfast status` shows which writes may be lost.
-            Find out why the other replicas ended together. The alert ends an hour after the recovery.
+            `holdfast recover` has replaced the cluster. `holdfast status` shows which writes may be lost.
+            Find out why the disks were lost together. The alert ends an hour after the recovery.
 
       - alert: HoldfastFewCopies
         expr: >-

@@ -1,5 +1,5 @@
-# An example for a cluster of three nodes that were started with `--http`. The alert rules distinguish clusters by job, so
-# give each cluster its own job, with a name that begins with `holdfast`.
+# An example for a cluster of three nodes that were started with `--http HOST:7401`. The alert rules distinguish clusters by
+# job, so give each cluster its own job, with a name that begins with `holdfast`.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -9,7 +9,10 @@ rule_files:
 
 scrape_configs:
   - job_name: holdfast
-    # Nodes with certificates serve metrics over TLS. Like any client, Prometheus then needs a certificate from the same CA.
+    # Write this file beside this one, readable only by Prometheus: `holdfast metrics-token > holdfast.token`.
+    authorization:
+      credentials_file: holdfast.token
+    # For nodes with certificates in place of a secret, replace `authorization` by these lines.
     # scheme: https
     # tls_config:
     #   ca_file: /etc/prometheus/holdfast-ca.pem
@@ -17,6 +20,6 @@ scrape_configs:
     #   key_file: /etc/prometheus/client.key
     static_configs:
       - targets:
-          - 10.0.0.1:7400
-          - 10.0.0.2:7400
-          - 10.0.0.3:7400
+          - 10.0.0.1:7401
+          - 10.0.0.2:7401
+          - 10.0.0.3:7401

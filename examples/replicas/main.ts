@@ -1,16 +1,18 @@
 /**
  * Starts N replicas of a web service, and replaces all of them while requests arrive, as an
- * orchestrator does: each successor has a new id, a new address and no data.
+ * orchestrator does: each successor has a new id, a new address and an empty disk.
  *
  *     npm run example replicas -- 5
  */
-import { fork, type ChildProcess } from 'node:child_process';
+import { execFile, fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 
 interface Replica {
   readonly child: ChildProcess;
@@ -46,14 +48,21 @@ async function freeAddress(): Promise<string> {
   return `127.0.0.1:${port}`;
 }
 
-async function start(): Promise<void> {
-  const address = await freeAddress();
+async function start(address: string): Promise<void> {
   listed.add(address);
   publish();
-  const env = { ...process.env, LISTEN: address, DIRECTORY: directory };
+  const own = { LISTEN: address, DATA: mkdtempSync(join(folder, 'disk-')) };
+  const env = { ...process.env, ...own, DIRECTORY: directory, VOTERS: count < 3 ? '1' : '3' };
   const child = fork(new URL('service.js', import.meta.url), { env });
   const [{ port }] = (await once(child, 'message')) as [AddressInfo];
   ready.push({ child, address, url: `http://127.0.0.1:${port}` });
+}
+
+/** An operator runs `holdfast init` once, at the first deploy. Later replicas join. */
+async function init(addresses: readonly string[]): Promise<void> {
+  const holdfast = new URL('bin/holdfast.js', import.meta.resolve('holdfast/package.json'));
+  const words = [fileURLToPath(holdfast), 'init', '--discover', addresses.join()];
+  await promisify(execFile)(process.execPath, words);
 }
 
 async function stopOldest(): Promise<void> {
@@ -76,7 +85,8 @@ async function roles(): Promise<string> {
   return all.toSorted().toReversed().join(', ');
 }
 
-await Promise.all(Array.from({ length: count }, start));
+const first = await Promise.all(Array.from({ length: count }, freeAddress));
+await Promise.all([...first.map(start), init(first)]);
 console.log(`${count} replicas are ready: ${await roles()}`);
 
 const deployed = new AbortController();
@@ -90,7 +100,7 @@ const load = (async (): Promise<void> => {
 })();
 
 for (let i = 1; i <= count; i++) {
-  await start();
+  await start(await freeAddress());
   await stopOldest();
   console.log(`replaced ${i} of ${count}: ${await roles()}`);
 }
@@ -98,3 +108,4 @@ deployed.abort();
 await load;
 console.log(`sent ${sent} requests, and the service counted ${counted}`);
 for (const { child } of ready) child.disconnect();
+await Promise.all(ready.map(({ child }) => once(child, 'exit')));

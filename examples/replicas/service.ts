@@ -2,16 +2,17 @@
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { Holdfast, MemoryLogStore } from 'holdfast';
+import { FileLogStore, Holdfast } from 'holdfast';
 
-const { LISTEN = '', DIRECTORY = '' } = process.env;
+const { LISTEN = '', DIRECTORY = '', DATA = '', VOTERS = '3' } = process.env;
 
 const node = await Holdfast.start({
-  // A file stands in for DNS. In Kubernetes this is 'dns:app-replicas:7400', without `listen`.
+  // A file stands in for DNS. In Kubernetes this is 'dns:app-replicas:7400', with `secret`,
+  // and without `listen`.
   discover: async () => (await readFile(DIRECTORY, 'utf8')).split('\n'),
   listen: LISTEN,
-  create: true,
-  store: new MemoryLogStore(),
+  store: new FileLogStore({ path: DATA }),
+  voters: Number(VOTERS),
   log: (level, line) => level === 'error' && console.error(line),
   shutdown: true,
 });

@@ -1,5 +1,6 @@
 /** Checks append-only lists: `append` adds a unique element, and `read` returns the whole list. */
 import { describeOperation } from '../history/describe.ts';
+import { canonicalText } from '../history/json.ts';
 import type { Operation } from '../history/operation.ts';
 import { inversionOf } from './order-groups.ts';
 import { inEach, ruleChecker, type Contradiction, type Rule } from './rules.ts';
@@ -23,10 +24,10 @@ function viewOf(operations: readonly Operation[]): ListHistory {
   for (const operation of operations) {
     const { f, type, value, output } = operation;
     if (f === 'append') {
-      if (type !== 'fail') appends.set(JSON.stringify(value ?? null), operation);
+      if (type !== 'fail') appends.set(canonicalText(value ?? null), operation);
     } else if (isRead(operation)) {
       const list = Array.isArray(output) ? (output as unknown[]) : [];
-      reads.push({ operation, elements: list.map((one) => JSON.stringify(one ?? null)) });
+      reads.push({ operation, elements: list.map((one) => canonicalText(one ?? null)) });
     }
   }
   reads.sort(
@@ -139,7 +140,7 @@ function repeatedIn(history: readonly Operation[]): string | undefined {
   for (const operation of history) {
     const { f, type, key = '', value = null } = operation;
     if (f !== 'append' || type === 'fail') continue;
-    const id = JSON.stringify([key, value]);
+    const id = canonicalText([key, value]);
     if (appended.has(id)) return `${describeOperation(operation)} repeats an element`;
     appended.add(id);
   }

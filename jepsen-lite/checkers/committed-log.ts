@@ -1,5 +1,6 @@
 /** The known part of the committed log, from acknowledged writes and from all watches. */
 import { describeOperation } from '../history/describe.ts';
+import { canonicalText } from '../history/json.ts';
 import type { Operation } from '../history/operation.ts';
 import type { Contradiction } from './rules.ts';
 import { byCall, fieldOf } from './values.ts';
@@ -103,5 +104,5 @@ function changesOf(operation: Operation): Change[] {
 }
 
 function textOf(value: unknown): string {
-  return JSON.stringify(value ?? null);
+  return canonicalText(value ?? null);
 }

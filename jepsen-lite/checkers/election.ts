@@ -4,6 +4,7 @@
  * received.
  */
 import { describeOperation } from '../history/describe.ts';
+import { canonicalText } from '../history/json.ts';
 import type { Operation } from '../history/operation.ts';
 import { grantedInOrder, noOverlap, tokensAreUnique, tokensGrow, type Holds } from './exclusion.ts';
 import { holdsOf } from './holds.ts';
@@ -29,7 +30,7 @@ function viewOf(
   const observers = new Map<string, Operation[]>();
   for (const { f, type, value } of operations) {
     if ((f === 'campaign' || f === 'proclaim') && type !== 'fail') {
-      said.add(JSON.stringify(fieldOf(value, 'value') ?? null));
+      said.add(canonicalText(fieldOf(value, 'value') ?? null));
     }
   }
   for (const operation of byCall(operations.filter(({ f }) => f === 'observed'))) {
@@ -124,7 +125,7 @@ const nothingInvented: Rule<ElectionHistory> = ({ said, observers, leaderReads }
   const seen = [...leaderReads, ...[...observers.values()].flat()];
   for (const one of seen) {
     const value = fieldOf(one.output, 'value');
-    if (value === undefined || said.has(JSON.stringify(value))) continue;
+    if (value === undefined || said.has(canonicalText(value))) continue;
     const what = `${describeOperation(one)} shows ${JSON.stringify(value)}`;
     const message = `${what}, which was not proclaimed`;
     return { message, operations: [one] };

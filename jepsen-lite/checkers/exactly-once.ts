@@ -1,5 +1,6 @@
 /** A write that a client retried after a lost response is applied once. */
 import { describeOperation } from '../history/describe.ts';
+import { canonicalText } from '../history/json.ts';
 import type { Operation } from '../history/operation.ts';
 import { withExactSums } from './exact-sums.ts';
 import { inEach, ruleChecker, type Rule } from './rules.ts';
@@ -32,7 +33,7 @@ function viewOf(operations: readonly Operation[]): KeyHistory {
   for (const { f, type, value } of operations) {
     if (!PUTS.has(f) || type === 'fail') continue;
     const put: unknown = f === 'cas' && Array.isArray(value) ? value[1] : value;
-    const text = JSON.stringify(put ?? null);
+    const text = canonicalText(put ?? null);
     puts.set(text, (puts.get(text) ?? 0) + 1);
   }
   return {
@@ -139,7 +140,7 @@ const eventsOnce: Rule<KeyHistory> = ({ events, puts }) => {
 function putOf({ output }: Operation): string | undefined {
   if (typeof output !== 'object' || output === null) return undefined;
   const { type, value } = output as { readonly type?: unknown; readonly value?: unknown };
-  return type === 'put' ? JSON.stringify(value ?? null) : undefined;
+  return type === 'put' ? canonicalText(value ?? null) : undefined;
 }
 
 const rules = ruleChecker({

@@ -4,6 +4,7 @@
  * later writes of the same process, which the process records as `wrote` (value: `{ replica }`).
  */
 import { describeOperation } from '../history/describe.ts';
+import { canonicalText } from '../history/json.ts';
 import type { Operation } from '../history/operation.ts';
 import { CommittedLog } from './committed-log.ts';
 import { ruleChecker, type Rule } from './rules.ts';
@@ -51,7 +52,7 @@ function replicaView(operation: Operation): View {
   const { output, revision, value } = operation;
   const shown = typeof output === 'object' && output !== null ? Object.entries(output) : [];
   const entries = shown.map(([key, entry]) => {
-    const text = JSON.stringify(fieldOf(entry, 'value') ?? null);
+    const text = canonicalText(fieldOf(entry, 'value') ?? null);
     return [key, { value: text, revision: numberOf(entry, 'revision') ?? 0 }] as const;
   });
   const replica = nameOf(value, 'replica') ?? '';

@@ -1,4 +1,5 @@
 /** A register per key: put, get, compare-and-swap, delete, increment, append. */
+import { canonicalText } from '../history/json.ts';
 import type { Operation } from '../history/operation.ts';
 import type { Access, Model } from './model.ts';
 import { withExactSums } from './exact-sums.ts';
@@ -112,9 +113,9 @@ function revealsNothing(output: unknown): boolean {
 }
 
 function textOf(value: unknown): RegisterState {
-  // The same text as `JSON.stringify` returns, but faster.
+  // The same text as `canonicalText` returns, but faster.
   if (Number.isSafeInteger(value)) return String(value);
-  return value === undefined || value === null ? ABSENT : JSON.stringify(value);
+  return value === undefined || value === null ? ABSENT : canonicalText(value);
 }
 
 /** The model of registers that start with the value `initial`, or absent if it is undefined. */

@@ -84,6 +84,8 @@ const noneWithout: Rule<RightsHistory> = ({ rights, accepted }) => {
 
 const noneRejectedWith: Rule<RightsHistory> = ({ rights, rejected }) => {
   for (const { user, needs, operation } of rejected) {
+    // A node that lags enforces older permissions, and its rejection names no revision.
+    if (operation.f === 'local-list') continue;
     const allowed = rights.during(user, rights.before(operation), endOf(operation));
     const [first] = allowed;
     if (first === undefined || allowed.some((one) => missing(one, needs) !== undefined)) continue;

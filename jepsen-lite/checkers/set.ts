@@ -1,5 +1,6 @@
 /** A set that only grows: `add` of an element, `read` of all of them. */
 import { describeOperation } from '../history/describe.ts';
+import { canonicalText } from '../history/json.ts';
 import type { Operation } from '../history/operation.ts';
 import { inversionOf } from './order-groups.ts';
 import { inEach, ruleChecker, type Contradiction, type Rule } from './rules.ts';
@@ -25,12 +26,12 @@ function viewOf(operations: readonly Operation[]): SetHistory {
   const reads: SetRead[] = [];
   for (const operation of operations) {
     if (operation.f === 'add' && operation.type !== 'fail') {
-      const element = JSON.stringify(operation.value ?? null);
+      const element = canonicalText(operation.value ?? null);
       const before = adds.get(element);
       if (before === undefined) adds.set(element, [operation]);
       else before.push(operation);
     } else if (isRead(operation)) {
-      const elements = listOf(operation.output).map((one) => JSON.stringify(one ?? null));
+      const elements = listOf(operation.output).map((one) => canonicalText(one ?? null));
       reads.push({ operation, elements, set: new Set(elements) });
     }
   }
@@ -173,7 +174,7 @@ function explain(first: Operation, second: Operation): Contradiction {
   }
   if (first.f === 'read') {
     const missing = listOf(second.output).find(
-      (one) => !listOf(first.output).some((other) => JSON.stringify(other) === JSON.stringify(one)),
+      (one) => !listOf(first.output).some((other) => canonicalText(other) === canonicalText(one)),
     );
     const message = `${a} misses ${JSON.stringify(missing)}, which ${b} had shown before`;
     return contradiction(message, first, second);

@@ -281,6 +281,11 @@ const SHAPES: Readonly<Record<string, Shapes>> = {
   transactions,
 };
 
+/** The models that know operations of this name. */
+export function modelsWith(f: string): readonly string[] {
+  return Object.keys(SHAPES).filter((model) => Object.hasOwn(SHAPES[model]!, f));
+}
+
 /** Operations of one name that a model skipped because it does not know them. */
 export interface Skipped {
   readonly f: string;

@@ -1,4 +1,5 @@
 /** Access to the values of a history, which may be any JSON. */
+import { canonicalText } from '../history/json.ts';
 import type { Operation } from '../history/operation.ts';
 
 /** A field of an operation's `value` or `output`; undefined if there is none. */
@@ -25,7 +26,7 @@ export function nameOf(value: unknown, name: string): string | undefined {
 
 /** Identifies a call by its name and value, whichever client made it. */
 export function calledWith({ f, value }: Operation): string {
-  return JSON.stringify([f, value]);
+  return canonicalText([f, value]);
 }
 
 /** Sorts operations by the time of their calls; those at one moment keep their order. */

@@ -1,5 +1,6 @@
 /** Compares the events of watches with each other and with acknowledged writes. */
 import { describeOperation } from '../history/describe.ts';
+import { canonicalText } from '../history/json.ts';
 import type { Operation } from '../history/operation.ts';
 import { CommittedLog, putsIn, type Change } from './committed-log.ts';
 import { ruleChecker, type Rule } from './rules.ts';
@@ -106,7 +107,7 @@ const nothingInvented: Rule<WatchHistory> = ({ segments, put }) => {
   for (const one of segments.flatMap(({ received }) => received)) {
     const values = put.get(one.key ?? '');
     if (values === undefined || fieldOf(one.output, 'type') !== 'put') continue;
-    if (values.has(JSON.stringify(fieldOf(one.output, 'value') ?? null))) continue;
+    if (values.has(canonicalText(fieldOf(one.output, 'value') ?? null))) continue;
     return {
       message: `${describeOperation(one)} shows a value that was never put`,
       operations: [one],
@@ -129,7 +130,7 @@ function putsOf(history: readonly Operation[]): ReadonlyMap<string, ReadonlySet<
     for (const [written, value] of putsIn(operation)) {
       const values = puts.get(written) ?? new Set<string>();
       puts.set(written, values);
-      values.add(JSON.stringify(value ?? null));
+      values.add(canonicalText(value ?? null));
     }
   }
   for (const key of others) puts.delete(key);
@@ -189,18 +190,18 @@ function mayLieBetween(removal: Operation, before: Operation, after: Operation):
 function isLast(previous: unknown, { type, revision, value }: Change): boolean {
   const received = numberOf(previous, 'revision') ?? 0;
   if (received !== revision) return received > revision;
-  return type === 'put' && JSON.stringify(fieldOf(previous, 'value') ?? null) === value;
+  return type === 'put' && canonicalText(fieldOf(previous, 'value') ?? null) === value;
 }
 
 /** A key expires only if its current value was put with a TTL. */
 const onlyDueExpire: Rule<WatchHistory> = ({ segments, removals }) => {
   const due = removals.filter(({ f, value }) => f === 'expires' && value !== undefined);
   if (due.length === 0) return undefined;
-  const expiring = new Set(due.map(({ key, value }) => JSON.stringify([key, value])));
+  const expiring = new Set(due.map(({ key, value }) => canonicalText([key, value])));
   for (const one of segments.flatMap(({ received }) => received)) {
     const previous = fieldOf(one.output, 'previous');
     if (fieldOf(one.output, 'cause') !== 'expired' || previous === undefined) continue;
-    if (expiring.has(JSON.stringify([one.key, fieldOf(previous, 'value')]))) continue;
+    if (expiring.has(canonicalText([one.key, fieldOf(previous, 'value')]))) continue;
     const message = `${describeOperation(one)} reports as expired a key without a TTL`;
     return { message, operations: [one] };
   }

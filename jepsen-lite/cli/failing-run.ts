@@ -1,7 +1,7 @@
 /** Shrinks, saves and prints a simulated run with a violation. */
 import { join } from 'node:path';
 import { printText } from '../../src/cli/output.ts';
-import { startProgress } from '../../src/cli/progress.ts';
+import { startProgress } from '../../src/cli/streams/progress.ts';
 import { formatReplay } from '../simulation/replay-file.ts';
 import type { RunRecord } from '../simulation/run-record.ts';
 import { runSimulation, type SimulationResult } from '../simulation/run.ts';

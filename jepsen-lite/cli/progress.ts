@@ -1,5 +1,5 @@
 /** Progress output while a single step takes long. */
-import type { Progress } from '../../src/cli/progress.ts';
+import type { Progress } from '../../src/cli/streams/progress.ts';
 
 const INTERVAL_MS = 500;
 

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { examples } from '../../src/cli/help.ts';
 import { printJson, printText } from '../../src/cli/output.ts';
-import { startProgress } from '../../src/cli/progress.ts';
+import { startProgress } from '../../src/cli/streams/progress.ts';
 import type { ReplicaRunOptions, ReplicaRunResult } from '../replicas/run.ts';
 import { counted } from '../report/numbers.ts';
 import { endWith } from './exit.ts';

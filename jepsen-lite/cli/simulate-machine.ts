@@ -1,5 +1,5 @@
 /** `simulate --machine`: runs the test of a module like the function `simulate` in a program. */
-import { startProgress } from '../../src/cli/progress.ts';
+import { startProgress } from '../../src/cli/streams/progress.ts';
 import { printJson, printText } from '../../src/cli/output.ts';
 import { passedLine } from '../simulation/tally.ts';
 import { isClusterTest } from '../user/cluster-test.ts';

@@ -1,11 +1,8 @@
 /** The option `--store`: a built-in store, or the module of a user's own. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { messageOf } from '../../src/base/index.ts';
 import { usageError } from '../../src/cli/exit.ts';
 import type { DurableKind } from '../../src/cli/store-choice.ts';
-import { isStoreModule, tryStore, type StoreModule } from '../real/store-module.ts';
+import { checkStore, isStoreModule, type StoreModule } from '../real/store-module.ts';
 import { oneOf } from './options.ts';
 
 const STORES = { sqlite: 'sqlite', level: 'level', file: 'file' } as const;
@@ -18,13 +15,10 @@ The store must keep its data in files below that directory.`;
 /** @throws ExitError for an unknown kind, or a module whose store cannot be tested */
 export async function storeOf(text: string): Promise<DurableKind | StoreModule> {
   if (!isStoreModule(text)) return oneOf('--store', text, STORES);
-  const directory = await mkdtemp(join(tmpdir(), 'holdfast-store-'));
   try {
-    await tryStore(text, directory);
+    await checkStore(text);
     return text;
   } catch (error) {
     throw usageError(`--store: ${messageOf(error)}`);
-  } finally {
-    await rm(directory, { recursive: true, force: true });
   }
 }

@@ -41,7 +41,8 @@ export function restoreRemedy(
   }
   return (
     'apply uses something that snapshots do not keep, such as a variable beside the state: ' +
-    'move it into the state'
+    'move it into the state. If only the bytes of snapshots differ, as those of a database file ' +
+    'do, yield the rows in a fixed order'
   );
 }
 

@@ -1,5 +1,6 @@
 /** Nodes that restart at other addresses, or with other peer lists than before. */
 import type { RandomSource } from '../simulation/random.ts';
+import { durationsOf } from './durations.ts';
 import type { AddressFault, Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
@@ -17,8 +18,7 @@ export function drawMoveOfAll(dice: RandomSource, targets: FaultTargets): Fault[
 
 export function drawAddressChanges(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
-  const someMs = (from: number, to: number): number =>
-    Math.round(electionTimeoutMs * dice.magnitude(from, to));
+  const someMs = durationsOf(dice, electionTimeoutMs);
   const faults: Fault[] = [];
   for (let atMs = someMs(1, 10); atMs < faultsMs; atMs += someMs(4, 40)) {
     const peers = dice.pick<AddressFault['peers']>(['today', 'first', 'none']);

@@ -4,6 +4,7 @@
  * learned of it yet.
  */
 import type { RandomSource } from '../simulation/random.ts';
+import { durationsOf } from './durations.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { bothDirections } from './partition-links.ts';
@@ -23,8 +24,7 @@ const LOST_DISKS = 0.4;
 /** Draws the faults of a bootstrap. Their `atMs` counts from the first start of the nodes. */
 export function drawBootstrapFaults(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs } = targets;
-  const someMs = (from: number, to: number): number =>
-    Math.round(electionTimeoutMs * dice.magnitude(from, to));
+  const someMs = durationsOf(dice, electionTimeoutMs);
   const faults: Fault[] = [];
   for (const node of nodes) {
     const end = { type: 'crash', node, whilePending: dice.chance(0.5) } as const;

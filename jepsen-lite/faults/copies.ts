@@ -1,5 +1,6 @@
 /** Faults that copy a node's store, and run a second process on the copy beside the original. */
 import type { RandomSource } from '../simulation/random.ts';
+import { durationsOf } from './durations.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { bothDirections } from './partition-links.ts';
@@ -14,8 +15,7 @@ const RESTARTS = 0.6;
 export function drawCopies(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   if (nodes.length < 3) return [];
-  const someMs = (from: number, to: number): number =>
-    Math.round(electionTimeoutMs * dice.magnitude(from, to));
+  const someMs = durationsOf(dice, electionTimeoutMs);
   const faults: Fault[] = [];
   for (let atMs = someMs(1, 8); atMs < faultsMs; atMs += someMs(4, 20)) {
     const [node, ...others] = dice.shuffled(nodes);

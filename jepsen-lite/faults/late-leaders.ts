@@ -1,5 +1,6 @@
 /** Leaders that respond late: they are frozen or deposed, or have a slow link to a follower. */
 import type { RandomSource } from '../simulation/random.ts';
+import { durationsOf } from './durations.ts';
 import { LEADER, type Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
@@ -53,8 +54,7 @@ function drawPeriods(
   dice: RandomSource,
   { electionTimeoutMs, faultsMs }: FaultTargets,
 ): Pick<Fault, 'atMs' | 'forMs'>[] {
-  const someMs = (from: number, to: number): number =>
-    Math.round(electionTimeoutMs * dice.magnitude(from, to));
+  const someMs = durationsOf(dice, electionTimeoutMs);
   const periods = [];
   for (let atMs = someMs(0.5, 5); atMs < faultsMs;) {
     const forMs = someMs(2, 15);

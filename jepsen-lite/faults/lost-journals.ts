@@ -1,5 +1,6 @@
 /** Stores that lose their journal, and with it their newest writes. */
 import type { RandomSource } from '../simulation/random.ts';
+import { durationsOf } from './durations.ts';
 import { LEADER, type Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
@@ -9,8 +10,7 @@ import type { FaultTargets } from './fault-targets.ts';
  */
 export function drawLostJournals(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
-  const someMs = (from: number, to: number): number =>
-    Math.round(electionTimeoutMs * dice.magnitude(from, to));
+  const someMs = durationsOf(dice, electionTimeoutMs);
   const faults: Fault[] = [];
   for (let atMs = someMs(2, 10); atMs < faultsMs; atMs += someMs(6, 40)) {
     const node = dice.chance(0.3) ? LEADER : dice.pick(nodes);

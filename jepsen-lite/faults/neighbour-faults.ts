@@ -1,5 +1,6 @@
 /** Hosts that move from one cluster to another in the same network. */
 import type { RandomSource } from '../simulation/random.ts';
+import { durationsOf } from './durations.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
@@ -14,8 +15,7 @@ export function drawNeighbourFaults(
   neighbours: readonly string[],
 ): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
-  const someMs = (from: number, to: number): number =>
-    Math.round(electionTimeoutMs * dice.magnitude(from, to));
+  const someMs = durationsOf(dice, electionTimeoutMs);
   const faults: Fault[] = [];
   // Force elections in the neighbouring cluster, so that its term may be above or below this
   // cluster's.

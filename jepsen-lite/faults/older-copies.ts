@@ -1,5 +1,6 @@
 /** Disks that are replaced by an older copy, while one node lacks what was written since. */
 import type { RandomSource } from '../simulation/random.ts';
+import { durationsOf } from './durations.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { bothDirections } from './partition-links.ts';
@@ -11,8 +12,7 @@ import { bothDirections } from './partition-links.ts';
 export function drawOlderCopies(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   if (nodes.length < 3) return [];
-  const someMs = (from: number, to: number): number =>
-    Math.round(electionTimeoutMs * dice.magnitude(from, to));
+  const someMs = durationsOf(dice, electionTimeoutMs);
   const faults: Fault[] = [];
   for (let atMs = someMs(1, 8); atMs < faultsMs; atMs += someMs(8, 30)) {
     const [node, behind, ...others] = dice.shuffled(nodes);

@@ -1,5 +1,6 @@
 /** Members that are reinstalled, and faults in between. */
 import type { RandomSource } from '../simulation/random.ts';
+import { durationsOf } from './durations.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
@@ -11,8 +12,7 @@ const BROKEN_OFF = 0.4;
 
 export function drawReinstalls(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
-  const someMs = (from: number, to: number): number =>
-    Math.round(electionTimeoutMs * dice.magnitude(from, to));
+  const someMs = durationsOf(dice, electionTimeoutMs);
   const faults: Fault[] = [];
   for (let atMs = someMs(1, 10); atMs < faultsMs; atMs += someMs(5, 50)) {
     const node = dice.pick(nodes);

@@ -1,5 +1,6 @@
 /** Settings that are changed by restarts, of one node after the other or of many at once. */
 import type { RandomSource } from '../simulation/random.ts';
+import { durationsOf } from './durations.ts';
 import type { Fault, SettingsFault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
@@ -18,8 +19,7 @@ export function drawSettingChanges(
   initial: SettingsFault['settings'],
 ): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
-  const someMs = (from: number, to: number): number =>
-    Math.round(electionTimeoutMs * dice.magnitude(from, to));
+  const someMs = durationsOf(dice, electionTimeoutMs);
   const faults: Fault[] = [];
   let atMs = someMs(1, 10);
   while (atMs < faultsMs) {
@@ -55,8 +55,7 @@ function drawChangeAtOnce(
   settings: SettingsFault['settings'],
   atMs: number,
 ): Fault[] {
-  const someMs = (from: number, to: number): number =>
-    Math.round(electionTimeoutMs * dice.magnitude(from, to));
+  const someMs = durationsOf(dice, electionTimeoutMs);
   const [leader = '', ...others] = dice.shuffled(nodes);
   const cutAtMs = atMs + someMs(0.5, 10);
   const cut = { type: 'partition', shape: 'leader', links: [], flapMs: 0 } as const;

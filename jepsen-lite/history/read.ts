@@ -1,9 +1,10 @@
 /** Reads histories: JSON lines with empty lines allowed, a JSON array, and what Jepsen records. */
 import { createReadStream } from 'node:fs';
-import { TextDecoder } from 'node:util';
+import { markedEncoding } from '../../src/system/byte-order-mark.ts';
+import { decoderOf, type Decoder } from '../../src/system/text-decoder.ts';
 import { HistoryError, operationOf, parseJson, type LineRule } from './format.ts';
 import type { Located } from './jepsen/edn.ts';
-import { beginsJepsen, eventOf, eventsOf, type Event } from './jepsen/events.ts';
+import { eventOf, eventsOf, type Event } from './jepsen/events.ts';
 import { pairEvents } from './jepsen/operations.ts';
 import { isJson, jsonValues } from './json-values.ts';
 import { hasLargeTime, withSmallTimes } from './large-times.ts';
@@ -12,8 +13,8 @@ import type { Operation } from './operation.ts';
 
 /** Bytes that are read at once. */
 const CHUNK = 1 << 20;
-/** A first line that begins an array, or an object that is not a complete operation. */
-const BEGINS_DOCUMENT = /^\s*(?:\[|\{(?!(?=.*"call"\s*:).*\}\s*$))/s;
+/** A first line that is a complete operation. Any other file is parsed as a whole. */
+const BEGINS_LINES = /^\s*\{(?=.*"call"\s*:).*\}\s*$/s;
 
 /**
  * Parses the operations of a text, in its order.
@@ -34,22 +35,24 @@ export function parseHistory(text: string, rule?: LineRule): Operation[] {
 export async function readHistory(path: string, rule?: LineRule): Promise<Operation[]> {
   const reader = new Reader(rule);
   let rest = '';
-  let decoder: TextDecoder | undefined;
+  let decoder: Decoder | undefined;
+  const textOf = (decode: () => string | undefined): string => {
+    try {
+      return decode() ?? '';
+    } catch {
+      const fault = 'this line or a later one has bytes that are no text: save the file as UTF-8';
+      throw new HistoryError(reader.nextLine, fault);
+    }
+  };
   for await (const chunk of createReadStream(path, { highWaterMark: CHUNK })) {
-    decoder ??= new TextDecoder(encodingOf(chunk as Buffer));
-    const lines = decoder.decode(chunk as Buffer, { stream: true }).split('\n');
+    decoder ??= await decoderOf(markedEncoding(chunk as Buffer) ?? 'utf-8');
+    const lines = textOf(() => decoder?.write(chunk as Buffer)).split('\n');
     lines[0] = rest + lines[0]!;
     rest = lines.pop()!;
     for (const line of lines) reader.take(line);
   }
-  reader.take(rest + (decoder?.decode() ?? ''));
+  reader.take(rest + textOf(() => decoder?.end()));
   return reader.end();
-}
-
-/** Windows PowerShell redirects output as UTF-16, with a byte order mark. */
-function encodingOf([first, second]: Uint8Array): string {
-  if (first === 0xff && second === 0xfe) return 'utf-16le';
-  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
 }
 
 /**
@@ -60,6 +63,12 @@ export function linesOf(history: readonly Operation[]): readonly number[] {
   return linesRead.get(history) ?? [];
 }
 
+/** Whether `parseHistory` or `readHistory` has made the history from the events of Jepsen. */
+export function isFromJepsen(history: readonly Operation[]): boolean {
+  return fromJepsen.has(history);
+}
+
+const fromJepsen = new WeakSet<readonly Operation[]>();
 const linesRead = new WeakMap<readonly Operation[], readonly number[]>();
 
 class Reader {
@@ -79,6 +88,10 @@ class Reader {
     this.#rule = rule;
   }
 
+  get nextLine(): number {
+    return this.#line + 1;
+  }
+
   take(text: string): void {
     this.#line++;
     if (this.#document !== undefined) {
@@ -87,7 +100,7 @@ class Reader {
     }
     if (text.trim() === '') return;
     const isFirst = this.#history.length + this.#deferred.length === 0;
-    if (isFirst && (BEGINS_DOCUMENT.test(text) || beginsJepsen(text))) {
+    if (isFirst && !BEGINS_LINES.test(text)) {
       this.#document = [...Array<string>(this.#line - 1).fill(''), text];
       return;
     }
@@ -124,6 +137,7 @@ class Reader {
   }
 
   #addEvents(events: Iterable<Event>): void {
+    fromJepsen.add(this.#history);
     for (const { operation, line } of pairEvents(events)) {
       const fault = this.#rule?.(operation);
       if (fault !== undefined) throw new HistoryError(line, fault);

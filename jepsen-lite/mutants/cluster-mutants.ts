@@ -11,7 +11,7 @@ export const clusterMutants: readonly Mutant[] = [
       'a node accepts nodes of another cluster, and stays connected to them once it has joined one',
     foundBy: 'one-cluster',
     file: 'src/node/members/peers.js',
-    text: "return clusterId === own || own === '' || (clusterId === '' && start === undefined);",
+    text: "return clusterId === own || own === '';",
     replacement: 'return true;',
     also: [
       {
@@ -34,8 +34,8 @@ export const clusterMutants: readonly Mutant[] = [
       'cluster',
     foundBy: 'liveness',
     file: 'src/node/bootstrap/bootstrap.js',
-    text: 'some(({ start }) => start === undefined)',
-    replacement: 'some(() => true)',
+    text: 'if (peers.size === 1) {',
+    replacement: 'if (this.missing().length === 0) {',
     extras: ['founding'],
   },
   {
@@ -80,8 +80,8 @@ export const clusterMutants: readonly Mutant[] = [
     breaks: 'two processes with copies of one store are in the cluster at the same time',
     foundBy: 'election-quorum',
     file: 'src/transport/duplicate-node.js',
-    text: 'if (a.id !== b.id || a.storeId !== b.storeId)',
-    replacement: 'if (true)',
+    text: 'return a.id === b.id && a.storeId === b.storeId',
+    replacement: 'return false',
     extras: ['copies'],
   },
   {

@@ -84,8 +84,8 @@ const ofCutOffNodes: readonly Mutant[] = [
     breaks: 'the program of a node that is cut off from the leader uses no other member',
     foundBy: 'progress',
     file: 'src/client/embedded.js',
-    text: 'others: options.others,',
-    replacement: '',
+    text: 'followLeader: false, others,',
+    replacement: 'followLeader: false,',
   },
   {
     id: 'detour-watch',

@@ -10,6 +10,13 @@ const bugs: readonly Mutant[] = [
     replacement: "if (isPinned(entry, token) && (kind !== 'function' || grant?.phase !== 'held'))",
   },
   {
+    id: 'hold-shared',
+    breaks: 'callers of one client that name no session share a lock',
+    file: 'src/client/locks/lock-calls.js',
+    text: 'return this.#locks.turns.take(name, request, queued, (one) =>',
+    replacement: 'return Promise.resolve(request).then((one) =>',
+  },
+  {
     id: 'hold-unfenced',
     breaks: 'the former holder of a lock changes its key',
     file: 'src/client/locks/fences.js',

@@ -1,47 +1,61 @@
-/** Bugs of identical replicas: in the bootstrap rule, the policy and the handover. */
+/** Bugs of identical replicas: in the bootstrap, the policy and the handover. */
 import { REPLICAS, type Mutant } from './mutant.ts';
 
 const RULE = 'src/replica/bootstrap-rule.js';
 const REPLICA = 'src/replica/replica.js';
 const RECOGNITION = 'src/replica/recognition.js';
-const RECOVERY = 'src/replica/recovery-rule.js';
 const OUTAGE = 'src/replica/outage.js';
 const PLAN = 'src/node/autopilot/plan.js';
 const AUTOPILOT = 'src/node/autopilot/autopilot.js';
 
 const bugs: readonly Mutant[] = [
   {
-    id: 'bootstrap-silent',
-    breaks: 'a replica bootstraps a cluster although another replica does not respond',
-    foundBy: 'one-cluster',
-    file: RULE,
-    text: 'if (silent.length > 0)',
-    replacement: 'if (false)',
+    id: 'disk-forgotten',
+    breaks: 'a replica begins empty after each restart, as if it had no disk',
+    foundBy: 'deploy-ends',
+    file: 'src/replica/stored-member.js',
+    text: 'const memberships = membershipsOf(recovered);',
+    replacement: 'const memberships = [];',
   },
   {
-    id: 'bootstrap-survivor',
-    breaks:
-      'a replica bootstraps a cluster although members of one that lost its majority still run',
+    id: 'bootstrap-unasked',
+    breaks: 'replicas that find no cluster bootstrap one without `holdfast init`',
     foundBy: 'one-cluster',
-    file: RULE,
-    text: 'if (members.length > 0)',
-    replacement: 'if (false)',
+    file: 'src/replica/initiative.js',
+    text: 'if (!isInitiator)',
+    replacement: 'if (!agree)',
   },
   {
-    id: 'bootstrap-unlisted',
-    breaks: 'a replica bootstraps a cluster although discovery does not list that replica',
-    foundBy: 'one-cluster',
-    file: RULE,
-    text: 'isListed(view) ?',
-    replacement: 'true ?',
+    id: 'recovery-unasked',
+    breaks: 'a replica that finds no leader for half a minute recovers the cluster by itself',
+    foundBy: 'no-loss',
+    file: REPLICA,
+    text: 'this.#notices.lacksLeader(wait, forMs);',
+    replacement: 'if (forMs > 30_000) this.#cluster.recover();',
   },
   {
-    id: 'bootstrap-lowest',
-    breaks: 'a replica bootstraps a cluster although another replica has a lower address',
-    foundBy: 'one-cluster',
+    id: 'vote-dropped',
+    breaks: 'a voter that stops loses its vote, although no successor takes it',
+    foundBy: 'votes-kept',
+    file: PLAN,
+    text: '[...fit, ...former]',
+    replacement: '[...fit]',
+  },
+  {
+    id: 'sole-voter-writes',
+    breaks: 'a new cluster acknowledges writes before it has its voters',
+    foundBy: 'two-disks',
+    file: AUTOPILOT,
+    text: '!this.lacksVoters',
+    replacement: 'true',
+  },
+  {
+    id: 'closed-port-blocks',
+    breaks: 'a first rollout waits for the processes that have no replica, and names no command',
+    foundBy: 'deploy-ends',
     file: RULE,
-    text: 'lowest !== undefined && lowest < address',
-    replacement: 'false',
+    text: '!doubt.neighbors.every(isClosed)',
+    replacement: 'true',
   },
   {
     id: 'bootstrap-term',
@@ -56,7 +70,7 @@ const bugs: readonly Mutant[] = [
     breaks: 'a rolling deploy continues before two of the new replicas hold the data',
     foundBy: 'ready-with-data',
     file: PLAN,
-    text: 'fillTo(wanted.length + NEW_COPIES - copies, newest);',
+    text: 'fillTo(wanted.length + newCopies - copies, newest);',
     replacement: '',
   },
   {
@@ -124,14 +138,6 @@ const bugs: readonly Mutant[] = [
     replacement: 'if (true)',
   },
   {
-    id: 'spare-forgets',
-    breaks: 'a spare that returns on its store bootstraps a second cluster',
-    foundBy: 'one-cluster',
-    file: 'src/replica/affiliation.js',
-    text: "settings.formerClusterId ?? ''",
-    replacement: "''",
-  },
-  {
     id: 'copy-serves',
     breaks: 'several replicas serve on copies of one store',
     foundBy: 'one-copy',
@@ -140,60 +146,12 @@ const bugs: readonly Mutant[] = [
     replacement: 'true',
   },
   {
-    id: 'survivor-hasty',
-    breaks: 'both of two voters go on alone when they cannot reach each other',
-    foundBy: 'apply-order',
-    file: RECOVERY,
-    text: '!view.isGone(one.address)',
-    replacement: 'false',
-  },
-  {
     id: 'vote-by-role',
     breaks: 'a vacated vote goes to a new standby, although an old spare runs',
     foundBy: 'proven-votes',
     file: PLAN,
     text: 'seniors(a) - seniors(b) ||',
     replacement: '',
-  },
-  {
-    id: 'second-votes',
-    breaks: 'a new replica votes as the second of two',
-    foundBy: 'proven-votes',
-    file: PLAN,
-    text: 'votesOf(wanted, present.length, policy, seniors)',
-    replacement: 'wantedVoters',
-  },
-  {
-    id: 'deploy-leaves-one',
-    breaks: 'a deploy takes the vote from a new replica, and leaves a single voter',
-    foundBy: 'proven-votes',
-    file: PLAN,
-    text: 'isEphemeral ? held >= 2',
-    replacement: 'isEphemeral ? false',
-  },
-  {
-    id: 'stop-loses-vote',
-    breaks: 'a voter on a persistent store loses its vote at a stop, although nobody takes it',
-    foundBy: 'serves-again',
-    file: PLAN,
-    text: 'next.push(stopping);',
-    replacement: ';',
-  },
-  {
-    id: 'recovery-never',
-    breaks: 'the survivors of a lost majority wait for a person, although the stores are ephemeral',
-    foundBy: 'serves-again',
-    file: 'src/replica/affiliation.js',
-    text: 'isEphemeral === true && manualRecovery !== true',
-    replacement: 'false',
-  },
-  {
-    id: 'recovery-by-all',
-    breaks: 'every survivor recovers the cluster',
-    foundBy: 'recovers-well',
-    file: RECOVERY,
-    text: 'chosen === own',
-    replacement: 'true',
   },
   {
     id: 'recovery-old-log',
@@ -208,32 +166,8 @@ const bugs: readonly Mutant[] = [
     breaks: 'a recovered cluster grants a lock before the TTL of its former holder has passed',
     foundBy: 'one-holder',
     file: 'src/registry/recovery-hold.js',
-    text: 'owner.ttlMs + terms.delayMs - goneMs',
+    text: 'owner.ttlMs + terms.delayMs',
     replacement: '0',
-  },
-  {
-    id: 'yields-for-ever',
-    breaks: 'the replicas wait for the lowest address, although its discovery fails',
-    foundBy: 'serves-again',
-    file: 'src/replica/initiative.js',
-    text: 'mayCreate && !abstains',
-    replacement: 'mayCreate',
-  },
-  {
-    id: 'closed-port-blocks',
-    breaks: 'a first rollout waits for the processes that have no replica',
-    foundBy: 'serves-again',
-    file: RULE,
-    text: 'isClosedFor(neighbor, vacantAfterMs)',
-    replacement: 'false',
-  },
-  {
-    id: 'closed-port-hasty',
-    breaks: 'the data of containers that are only restarting are given up',
-    foundBy: 'recovers-well',
-    file: 'src/replica/neighbors.js',
-    text: 'resultAtMs - closedSinceMs >= ms',
-    replacement: 'ms < Infinity',
   },
 ];
 

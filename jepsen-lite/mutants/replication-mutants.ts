@@ -119,8 +119,8 @@ export const replicationMutants: readonly Mutant[] = [
     also: [
       {
         file: 'src/log-store/block-backend.js',
-        text: "const head = this.#decoded('head', decodeHead);",
-        replacement: "const head = this.#decoded('head', decodeHead); let isWhole = true;",
+        text: "const head = await this.#decoded('head', decodeHead);",
+        replacement: "const head = await this.#decoded('head', decodeHead); let isWhole = true;",
       },
       {
         file: 'src/log-store/block-backend.js',

@@ -21,7 +21,7 @@ const SECTIONS: readonly Section[] = [
   {
     kind: 'violation',
     title: 'Bugs in the tested code',
-    text: `Each seed is a run in which faults come and go, beginning with seed 1, until one shows a
+    text: `Each seed is a run in which faults come and go, and they are tried until one shows a
 violation that the same seed does not show without the bug. Faults and operations are what was left
 of that run once all was left out that is not needed. Where there are none, the process died.`,
   },

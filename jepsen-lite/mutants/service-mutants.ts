@@ -128,10 +128,8 @@ export const serviceMutants: readonly Mutant[] = [
     breaks: 'fencing tokens come from a node-local counter, not from the log',
     foundBy: 'state-equal',
     file: 'src/registry/store/lock-queue.js',
-    text: 'return { session, token: entry.latest.createRevision, entry, terms };',
-    replacement:
-      'globalThis.lockTokens = (globalThis.lockTokens ?? 0) + 1;\n' +
-      '    return { session, token: globalThis.lockTokens, entry, terms };',
+    text: 'const token = entry.latest.createRevision;',
+    replacement: 'const token = (globalThis.lockTokens = (globalThis.lockTokens ?? 0) + 1);',
   },
   {
     id: '28',

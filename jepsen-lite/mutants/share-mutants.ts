@@ -1,7 +1,7 @@
 /** Bugs of processes that share one store. */
 import { ONE_MACHINE, type Mutant } from './mutant.ts';
 
-const STORE = 'src/embed/service/shared-store.js';
+const STORE = 'src/embed/backends/one-machine/shared-store.js';
 
 const bugs: readonly Mutant[] = [
   {
@@ -25,7 +25,7 @@ const bugs: readonly Mutant[] = [
     breaks: 'a store whose first holder ended early stays at a level without jobs',
     foundBy: 'dates-run',
     file: STORE,
-    text: 'await node.raiseLevel(',
+    text: 'await node.change(',
     replacement: 'void (',
   },
   {
@@ -40,7 +40,7 @@ const bugs: readonly Mutant[] = [
     id: 'share-late-backup',
     breaks: 'a holder saves its latest writes only after its service has drained',
     foundBy: 'write-kept',
-    file: 'src/embed/service/local-backups.js',
+    file: 'src/embed/backends/one-machine/local-backups.js',
     text: 'backups.hurry(Infinity)',
     replacement: 'undefined',
   },

@@ -3,12 +3,11 @@
  * imports anything else, so that no module is loaded without its edits.
  */
 import type { SimulationResult } from '../simulation/run.ts';
-import type { RunOverrides } from '../simulation/configuration.ts';
 import { BACKUPS, hasOwnCommand, REPLICAS } from './mutant.ts';
 import { loadPlanted } from './planted-modules.ts';
+import type { PlannedRun } from './search-plan.ts';
 import type { FromTrial, ToTrial } from './trial-messages.ts';
 
-let overrides: RunOverrides = {};
 let last: SimulationResult | undefined;
 
 process.on('message', (message: ToTrial) => {
@@ -20,11 +19,10 @@ async function handle(message: ToTrial): Promise<void> {
   switch (message.type) {
     case 'simulate':
       loadPlanted(message.sources);
-      ({ overrides } = message);
       send({ type: 'ready' });
       return;
     case 'run':
-      send(await (hasOwnCommand(overrides.workload) ? runOfService : run)(message.seed));
+      send(await (hasOwnCommand(message.overrides.workload) ? runOfService : run)(message));
       return;
     case 'shrink':
       send(await makeSmall(message.forMs));
@@ -36,7 +34,7 @@ function send(message: FromTrial): void {
   process.send?.(message);
 }
 
-async function run(seed: number): Promise<FromTrial> {
+async function run({ seed, overrides }: PlannedRun): Promise<FromTrial> {
   const { runSimulation } = await import('../simulation/run.ts');
   const before = process.cpuUsage();
   last = await runSimulation({ seed, overrides });
@@ -63,7 +61,7 @@ async function simulatorOf(workload: string) {
   return (await import('../one-machine/run.ts')).runOneMachine;
 }
 
-async function runOfService(seed: number): Promise<FromTrial> {
+async function runOfService({ seed, overrides }: PlannedRun): Promise<FromTrial> {
   const workload = overrides.workload!;
   const simulate = await simulatorOf(workload);
   const before = process.cpuUsage();

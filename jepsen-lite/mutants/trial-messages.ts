@@ -1,17 +1,16 @@
 /** The messages between the runner and the child process that runs a planted bug. */
-import type { RunOverrides } from '../simulation/configuration.ts';
 import type { PlantedSources } from './planting.ts';
+import type { PlannedRun } from './search-plan.ts';
 
 export interface SimulationTrial {
   readonly type: 'simulate';
   readonly sources: PlantedSources;
-  readonly overrides: RunOverrides;
 }
 
 /** Messages to the child process: first `simulate`, then any number of tasks. */
 export type ToTrial =
   | SimulationTrial
-  | { readonly type: 'run'; readonly seed: number }
+  | ({ readonly type: 'run' } & PlannedRun)
   /** Shrink the last run, which had a violation. */
   | { readonly type: 'shrink'; readonly forMs: number };
 

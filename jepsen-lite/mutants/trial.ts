@@ -2,8 +2,8 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import type { RunOverrides } from '../simulation/configuration.ts';
 import type { PlantedSources } from './planting.ts';
+import type { PlannedRun } from './search-plan.ts';
 import type { FromTrial, RunReport, ShrinkReport, ToTrial } from './trial-messages.ts';
 
 const MAIN = fileURLToPath(new URL('trial-main.js', import.meta.url));
@@ -35,20 +35,16 @@ export class Trial {
     this.#lastWords = lastWords;
   }
 
-  static async begin(
-    sources: PlantedSources,
-    overrides: RunOverrides,
-    limitMs: number,
-  ): Promise<Trial> {
+  static async begin(sources: PlantedSources, limitMs: number): Promise<Trial> {
     const { child, lastWords } = start();
     const trial = new Trial(child, lastWords);
-    await trial.#ask({ type: 'simulate', sources, overrides }, limitMs);
+    await trial.#ask({ type: 'simulate', sources }, limitMs);
     return trial;
   }
 
   /** @throws TrialOver when the process dies, or takes longer than `limitMs` */
-  async run(seed: number, limitMs: number): Promise<RunReport> {
-    const response = await this.#ask({ type: 'run', seed }, limitMs);
+  async run(planned: PlannedRun, limitMs: number): Promise<RunReport> {
+    const response = await this.#ask({ type: 'run', ...planned }, limitMs);
     if (response.type !== 'ran') throw new TrialOver(`it responded with ${response.type}`);
     return response;
   }

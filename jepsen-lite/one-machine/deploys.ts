@@ -1,4 +1,5 @@
 /** A simulated run in which each deploy replaces the disk, so that only backups keep the data. */
+import { revertToNewest } from '../replicas/backups/person.ts';
 import type { Machine } from './machine.ts';
 import { Ledger, Program } from './program.ts';
 
@@ -7,7 +8,7 @@ const DEPLOYS = 4;
 const GRACE_MS = 5_000;
 /** The default of `drainTimeout`. */
 const DRAIN_MS = 10_000;
-/** After a kill, a start waits until the former owner of the backups has been silent. */
+/** A start takes less than this, and so does a revert with the start after it. */
 const START_MS = 60_000;
 
 export class DeployRun {
@@ -15,6 +16,8 @@ export class DeployRun {
   readonly size: number;
   faults = 0;
   readonly #machine: Machine;
+  /** After a kill, the writes from before the signal. Only a person may give up the later ones. */
+  #saved: Ledger['writes'] | undefined = undefined;
 
   constructor(machine: Machine) {
     this.#machine = machine;
@@ -40,6 +43,12 @@ export class DeployRun {
     const programs = Array.from({ length: this.size }, create);
     const allWrite = (): boolean => programs.every(({ wroteAtMs }) => wroteAtMs > -Infinity);
     await world.runUntil(world.now + START_MS, allWrite);
+    if (!allWrite() && this.#saved !== undefined) {
+      machine.met('reverted');
+      this.ledger.rewindTo(this.#saved);
+      void revertToNewest(machine.storage!, world);
+      await world.runUntil(world.now + START_MS, allWrite);
+    }
     if (allWrite()) await machine.audit(programs[0]!.checkWrites());
     else violations.report('deploy-ends', `a new process has not written in ${START_MS} ms`);
     return programs;
@@ -56,6 +65,6 @@ export class DeployRun {
     for (const one of late) one.kill();
     machine.met(late.length > 0 ? 'deployCutShort' : 'deployInTime');
     machine.replaceDisk();
-    if (late.length > 0) this.ledger.rewindTo(beforeSignal);
+    this.#saved = late.length > 0 ? beforeSignal : undefined;
   }
 }

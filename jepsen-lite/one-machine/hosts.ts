@@ -4,16 +4,17 @@ import { NEWEST_LEVEL, type HoldfastError, type LogLevel } from '../../src/base/
 import { openOwn } from '../../src/client/link/own-endpoint.ts';
 import { Leaderships } from '../../src/embed/leaderships.ts';
 import type { NodeStop } from '../../src/embed/node-stop.ts';
-import type { BackendEvents, OpenBackend } from '../../src/embed/service/backend.ts';
-import { openWithBackups } from '../../src/embed/service/local-backups.ts';
-import { LocalStart } from '../../src/embed/service/local-start.ts';
+import type { BackendEvents, OpenBackend } from '../../src/embed/backends/backend.ts';
+import { openWithBackups } from '../../src/embed/backends/one-machine/local-backups.ts';
+import { LocalStart } from '../../src/embed/backends/one-machine/local-start.ts';
+import type { SealFile } from '../../src/embed/backends/one-machine/seal-file.ts';
 import { Service } from '../../src/embed/service/service.ts';
-import { openSharedStore } from '../../src/embed/service/shared-store.ts';
+import { openSharedStore } from '../../src/embed/backends/one-machine/shared-store.ts';
 import type {
   SharedStoreHost,
   StoreLock,
   StoreNode,
-} from '../../src/embed/service/shared-store.ts';
+} from '../../src/embed/backends/one-machine/shared-store.ts';
 import { NodeLogger } from '../../src/node/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import { replayingInto } from '../../src/server/lifecycle/wall-clock.ts';
@@ -97,17 +98,19 @@ function open(
   const newMachine = () => replayingInto(emptyRegistry(), thread);
   const owner = { id: ID, address: ANY_PORT, clusterName, place: host.path, backups, newMachine };
   const stopNode = (): void => void running?.stop();
-  const start = new LocalStart(
-    { ...owner, restore: undefined, createUntil: Infinity, stopNode },
-    thread,
-  );
+  const emptyState = () => emptyRegistry().snapshot();
+  const seal: SealFile = { read: () => machine.seal, write: (next) => (machine.seal = next) };
+  const options = { ...owner, restore: undefined, emptyState, seal, stopNode };
+  const start = new LocalStart(options, thread);
   const startAfterGate = async (signal: AbortSignal): Promise<StoreNode> => {
     // Each start on a disk with data is a takeover, without downtime.
     await start.prepare(simulatedStore(machine.disk, thread, machine.world), 0, signal);
+    machine.servedLast = thread;
     running = await startNode(parts, backups);
     return running;
   };
-  return openWithBackups({ ...host, startNode: startAfterGate }, events, backups);
+  const forFinal = { seal, hasServedLast: () => machine.servedLast === thread };
+  return openWithBackups({ ...host, ...forFinal, startNode: startAfterGate }, events, backups);
 }
 
 const emptyRegistry = () => registryOf(registryApplication({}));
@@ -160,7 +163,7 @@ async function startNode(parts: ProcessParts, backups?: AutoBackups): Promise<St
     address: machine.listen(node),
     openOwn: node.openOwn,
     status: () => node.raft.status(),
-    raiseLevel: async () => {
+    change: async () => {
       if (!isNew) machine.met('firstStartCutShort');
       await node.raft.changeMembership({ type: 'raiseLevel' }, { timeoutMs: 60_000 });
     },

@@ -3,6 +3,7 @@ import { messageOf } from '../../src/base/index.ts';
 import type { EndpointEvents } from '../../src/client/link/link.ts';
 import type { Holder } from '../../src/log-store/lock/holder-file.ts';
 import type { Channel } from '../../src/protocol/index.ts';
+import type { Seal } from '../../src/raft/index.ts';
 import { SimulatedStorage } from '../replicas/backups/storage.ts';
 import { ClientConnection, type ConnectionHost } from '../simulation/client-connection.ts';
 import { SimulatedDisk } from '../simulation/disk.ts';
@@ -27,6 +28,10 @@ export class Machine {
   lockedBy: SimulatedProcess | undefined = undefined;
   /** The contents of the holder's file, which outlast a killed process. */
   holder: Holder | undefined = undefined;
+  /** The process with backups that has last started a node. */
+  servedLast: SimulatedProcess | undefined = undefined;
+  /** The contents of the seal's file. */
+  seal: Seal | undefined = undefined;
   /** The node at each address. `foreign` is one of another cluster. */
   readonly #ports = new Map<string, SimulatedNode | 'foreign'>();
   /** Each open connection, with the process of its client. */
@@ -45,6 +50,7 @@ export class Machine {
   replaceDisk(): void {
     this.disk.replace(undefined);
     this.holder = undefined;
+    this.seal = undefined;
     this.path = `.holdfast-${this.world.count()}`;
   }
 

@@ -214,7 +214,8 @@ export class Program {
   }
 
   async #holdOwnLock(): Promise<void> {
-    const { signal } = (this.ownLock = await this.service.registry.lock(`own/${this.pid}`));
+    await using lock = await this.service.registry.lock(`own/${this.pid}`);
+    const { signal } = (this.ownLock = lock);
     if (!signal.aborted) await new Promise((lost) => signal.addEventListener('abort', lost));
     this.ownLock = undefined;
     if (this.isStopping) return;
@@ -224,17 +225,16 @@ export class Program {
   }
 
   async #contest(): Promise<void> {
-    const lock = await this.service.registry.lock('contested');
+    await using lock = await this.service.registry.lock('contested');
     const last = this.#ledger.contested;
     if (lock.signal.aborted) return;
     // A frozen process learns of its loss when it continues.
     const isLiving = last?.isUsed === true && !last.by.thread.over && !last.by.thread.standsStill;
-    // After a failed unlock, a process gets its own grant again.
-    const isOther = last !== undefined && last.by !== this;
-    if (isOther && ((isLiving && !last.lock.signal.aborted) || lock.token <= last.lock.token)) {
+    if (last && ((isLiving && !last.lock.signal.aborted) || lock.token <= last.lock.token)) {
       this.#report('one-holder', `gets a lock or a token that ${last.by.thread.name} has`);
     }
-    const grant = (this.#ledger.contested = { by: this, lock, isUsed: true as boolean });
+    const grant = { by: this, lock, isUsed: true };
+    this.#ledger.contested = grant;
     await sleep(this.thread, this.#machine.dice.magnitude(1, 2_000));
     grant.isUsed = false;
     await lock.unlock();

@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { cp, rm } from 'node:fs/promises';
 import { HoldfastError } from '../../src/base/index.ts';
-import { createStore, type StoreKind } from '../../src/cli/store-choice.ts';
+import type { StoreKind } from '../../src/cli/store-choice.ts';
+import { createChosenStore } from './store-module.ts';
 import type { RecoveredLog } from '../../src/log-store/index.ts';
 import { removeJournal } from './file-damage.ts';
 
@@ -43,7 +44,7 @@ async function inspectCopy(kind: StoreKind, directory: string): Promise<Recovere
   const copy = `${directory}.look`;
   await cp(directory, copy, { recursive: true });
   try {
-    const store = await createStore(kind, copy);
+    const store = await createChosenStore(kind, copy);
     const recovered = await store.open({ newStoreId: 'nothing was stored' });
     await store.close();
     return recovered;

@@ -2,7 +2,7 @@
 import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { createStore } from '../../src/cli/store-choice.ts';
+import { createChosenStore } from './store-module.ts';
 import { connect } from '../../src/client/index.ts';
 import type { EndpointEvents } from '../../src/client/link/link.ts';
 import { tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
@@ -66,7 +66,7 @@ export class RealNodeConnections implements NodeConnections {
     });
     this.#restored = cluster;
     const [id] = cluster.ids as [string];
-    const store = await createStore(one.store, cluster.directory(id));
+    const store = await createChosenStore(one.store, cluster.directory(id));
     await restoreBackup({ file, store, id, peers: { [id]: cluster.endpoint(id) } });
     cluster.startNode(id);
     const patient = { clusterName, requestTimeout: TIMEOUT };

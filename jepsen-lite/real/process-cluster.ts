@@ -64,8 +64,8 @@ interface NodeSlot {
  * The ports are below the ephemeral range, so that no other process gets a node's port by chance
  * while the node is down, and responds in its place.
  */
-const FIRST_PORT = 20_000;
-const PORTS = 12_000;
+const FIRST_PORT = 25_000;
+const PORTS = 7_000;
 const TRIES = 100;
 /** The last ports that this process has handed out. Their nodes may not listen yet. */
 let recentPorts: readonly number[] = [];

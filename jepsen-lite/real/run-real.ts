@@ -197,6 +197,8 @@ class RealRun {
       guard,
       isDetached: true,
       serveArguments: [
+        // Workloads enable authentication on these nodes, which have no certificates.
+        '--insecure',
         ...settingsOf(options).flatMap((setting) => ['--set', setting]),
         ...(options.workload().speaksEtcd === true ? ['--etcd', 'on'] : []),
       ],

@@ -1,10 +1,16 @@
 /** A user's log store, which `--store` names by its module: `my-store.js` or `my-store.js#name`. */
-import { mkdirSync, readdirSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
-import { createStore, type StoreKind } from '../../src/cli/store-choice.ts';
-import type { LogStore, Term } from '../../src/log-store/index.ts';
+import { storeIn, type StoreKind } from '../../src/cli/store-choice.ts';
+import {
+  makeDirectory,
+  MemoryLogStore,
+  type LogStore,
+  type Term,
+} from '../../src/log-store/index.ts';
 import { unbundleImports } from '../../src/system/unbundle.ts';
 
 /** The path of a module. Unlike the name of a built-in store, it has a dot. */
@@ -43,10 +49,10 @@ export async function loadStoreModule(
 
 /** Creates the directory, and a store in it that is not open yet. */
 export async function createChosenStore(store: StoreChoice, directory: string): Promise<LogStore> {
-  if (!isStoreModule(store)) return await createStore(store, directory);
-  const create = await loadStoreModule(store);
-  mkdirSync(directory, { recursive: true });
-  return create(directory);
+  if (store === 'memory') return new MemoryLogStore();
+  makeDirectory(directory);
+  if (!isStoreModule(store)) return await storeIn(store, directory);
+  return (await loadStoreModule(store))(directory);
 }
 
 /**
@@ -56,7 +62,7 @@ export async function createChosenStore(store: StoreChoice, directory: string): 
  * @throws HoldfastError `invalid-argument` for a user's store that cannot be tested
  */
 export async function tryStore(store: StoreChoice, directory: string): Promise<void> {
-  if (!isStoreModule(store)) return void (await createStore(store, directory));
+  if (!isStoreModule(store)) return void (await createChosenStore(store, directory));
   const create = await loadStoreModule(store);
   mkdirSync(directory, { recursive: true });
   try {
@@ -75,4 +81,14 @@ export async function tryStore(store: StoreChoice, directory: string): Promise<v
     `the store of '${store}' keeps no files in the directory that it is given, and this command ` +
       'works on those files. Check a store in memory or on a server with holdfast/conformance.',
   );
+}
+
+/** Like `tryStore`, in a temporary directory that it removes again. */
+export async function checkStore(store: StoreChoice): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-store-'));
+  try {
+    await tryStore(store, directory);
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
 }

@@ -38,6 +38,20 @@ export class Clients {
   }
 
   /**
+   * Returns the first call from this index on that has failed. A discovery that omits records may
+   * hide the cluster from a new client, so only those count that have been served before.
+   */
+  firstFailure(from: number): Operation | undefined {
+    const served = new Set<Operation['process']>();
+    const mayHide = this.#fleet.scenario.omitted > 0;
+    for (const [index, call] of this.history().entries()) {
+      if (call.error === undefined) served.add(call.process);
+      else if (index >= from && (!mayHide || served.has(call.process))) return call;
+    }
+    return undefined;
+  }
+
+  /**
    * Runs the workload's final reads, then takes a lock and returns its fencing token. The first
    * call also starts the workload. Rejects if the cluster does not serve.
    */

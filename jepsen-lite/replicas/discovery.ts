@@ -6,15 +6,12 @@ export type DiscoveryFault = 'empty' | 'fails' | 'hangs';
 
 export class Discovery {
   fault: DiscoveryFault | undefined = undefined;
-  /** The address for which discovery fails once it has listed it. */
-  blind: string | undefined = undefined;
   /** Returns records of another service, which replace the first result for a replica. */
   strays: () => readonly string[] | undefined = () => undefined;
   /** Returns the published addresses that the asker gets to see. `from` is empty for a client. */
   shown: (addresses: readonly string[], from: string) => readonly string[] = (all) => all;
   readonly #hasAsked = new WeakSet<SimulatedProcess>();
   readonly #fleet: FleetView;
-  readonly #hasSeenItself = new WeakSet<SimulatedProcess>();
   readonly #lists: { readonly atMs: number; readonly addresses: readonly string[] }[] = [];
   /** When a result last had each address. */
   readonly #returnedAt = new Map<string, number>();
@@ -23,7 +20,7 @@ export class Discovery {
     this.#fleet = fleet;
   }
 
-  /** Lists these addresses from now on. They must be ordered oldest replica first. */
+  /** Lists these addresses from now on. */
   publish(addresses: readonly string[]): void {
     this.#lists.push({ atMs: this.#fleet.world.now, addresses });
   }
@@ -34,7 +31,7 @@ export class Discovery {
 
   lookUp(asker: SimulatedProcess, from = ''): Promise<readonly string[]> {
     const { world, network } = this.#fleet;
-    const fault = from === this.blind && this.#hasSeenItself.has(asker) ? 'fails' : this.fault;
+    const { fault } = this;
     return new Promise((resolve, reject) => {
       const respond = (): void => {
         world.wake();
@@ -44,24 +41,18 @@ export class Discovery {
         if (from !== '') this.#hasAsked.add(asker);
         const addresses = fault === 'empty' ? [] : (strays ?? this.shown(this.#result(), from));
         for (const address of addresses) this.#returnedAt.set(address, world.now);
-        if (addresses.includes(from)) this.#hasSeenItself.add(asker);
         resolve(addresses);
       };
       world.after(network.latencyMs(world.random), () => asker.run(respond));
     });
   }
 
-  /**
-   * Returns a stale and possibly partial list. As the bootstrap rule assumes, it never omits the
-   * oldest replica, or the first one that knows the cluster.
-   */
+  /** Returns a stale and possibly partial list. */
   #result(): readonly string[] {
     const { world, dice, scenario } = this.#fleet;
     const atMs = world.now - scenario.staleMs * dice.between(0.7, 1);
     const listed = this.#lists.findLast((list) => list.atMs <= atMs)?.addresses ?? [];
     if (scenario.omitted === 0) return listed;
-    const running = this.#fleet.all();
-    const kept = [listed[0], running[0]?.address, running.find((one) => one.hasCluster)?.address];
-    return listed.filter((address) => kept.includes(address) || !dice.chance(scenario.omitted));
+    return listed.filter(() => !dice.chance(scenario.omitted));
   }
 }

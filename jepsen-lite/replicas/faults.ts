@@ -91,6 +91,10 @@ function faultsOf(fleet: Fleet, orchestrator: Orchestrator): Record<string, Faul
       pod.moves = dice.chance(0.5);
       victim.kill(dice.chance(0.5));
     },
+    lostDisk: (victim, _forMs, { disk }) => {
+      victim.kill(dice.chance(0.5));
+      disk.replace(undefined);
+    },
     lostPod: (_victim, _forMs, pod) => orchestrator.destroy(pod, dice.chance(0.5)),
     eviction: (_victim, _forMs, pod) => orchestrator.delete(pod),
   };

@@ -46,6 +46,8 @@ export interface SimulatedReplica {
   readonly hasCluster: boolean;
   readonly clusterId: string;
   readonly waitsFor: string;
+  /** See `Replica.advice`. */
+  readonly advice: string;
   readonly otherCluster: string;
   respond(offer: Offer): OfferResponse;
   /** Sends SIGTERM. */

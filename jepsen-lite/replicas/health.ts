@@ -58,7 +58,7 @@ export function hasLostMajority(fleet: Fleet): boolean {
   });
 }
 
-/** Why this membership gives or takes a vote wrongly; undefined if it does not. */
+/** Why this membership gives a vote wrongly; undefined if it does not. */
 export function voteFault(
   fleet: Fleet,
   before: Membership,
@@ -68,16 +68,10 @@ export function voteFault(
   const { voteDelayMs = 0 } = scenario.settings;
   const votes = ({ id }: SimulatedReplica): boolean => voters.includes(id as NodeId);
   const staying = fleet.all().filter(({ isLeaving }) => !isLeaving);
-  const sitting = before.voters.filter((voter) => staying.some(({ id }) => id === voter));
-  if (scenario.isEphemeral && voters.length === 1 && sitting.length > 1)
-    return `${voters[0]} is left as the only voter, although another one stays`;
-  const keepsTwo = scenario.isEphemeral && before.voters.length > 1;
   for (const one of staying.filter(votes)) {
     const isProven = world.now - one.readyAtMs > voteDelayMs - MARGIN_MS;
     if (isProven || before.voters.includes(one.id as NodeId)) continue;
     const seniors = staying.filter(({ readyAtMs }) => readyAtMs < one.startedAtMs - MARGIN_MS);
-    if (voters.length === 2 && seniors.some(votes) && !keepsTwo)
-      return `${one.id} is new, and the second voter`;
     // A stopping voter may not have time to wait for the copy to a spare.
     const passed = seniors.find((senior) => !votes(senior) && scenario.fillMs === 0);
     if (passed !== undefined) return `${one.id} is new, and votes instead of ${passed.id}`;

@@ -7,7 +7,7 @@ import type { SimulatedReplica } from './fleet-view.ts';
 import type { Fleet } from './fleet.ts';
 import { ServiceLink } from './service-link.ts';
 
-/** It outlasts the longest wait for a recovery, and the time in which nothing is granted. */
+/** It outlasts an operator's patience, and the time in which nothing is granted. */
 export const HOLDER_TTL_MS = 120_000;
 
 interface Holder {

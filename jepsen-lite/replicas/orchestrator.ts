@@ -64,6 +64,8 @@ export class Orchestrator {
   expectsOutdated = false;
   /** Whether a process may end because the storage belongs to a service with another secret. */
   expectsMismatch = false;
+  /** Whether a process may end because the newest backup is damaged. */
+  expectsDamage = false;
   /** A liveness probe ends a process that is not ready this long after its start. */
   startLimitMs: number | undefined = undefined;
   readonly #fleet: Fleet;
@@ -230,6 +232,8 @@ export class Orchestrator {
       this.isRejected ||= pod.template === this.template;
     } else if (this.expectsMismatch && code === 'configuration-mismatch') {
       this.#fleet.met('secretRejected');
+    } else if (this.expectsDamage && code === 'corrupt-data') {
+      this.#fleet.met('damageRejected');
     } else if (messageOf(why) === NO_FINAL_BACKUP) {
       // `writes-kept` checks what that costs.
       this.#fleet.met('finalBackupFailed');

@@ -1,14 +1,16 @@
 /** Steps in which all replicas end, and stores return where they do not belong. */
-import { obstacleAmong, survivorsOf } from '../../src/replica/index.ts';
-import type { Offer } from '../../src/transport/index.ts';
+import { handOverLateMs } from '../../src/base/index.ts';
 import type { Fleet } from './fleet.ts';
 import type { Orchestrator, Pod } from './orchestrator.ts';
+import { HAND_OVER_MS } from './process.ts';
 import type { Outage } from './scenario.ts';
 
-/** Long enough for a replica to forget silent addresses, and to bootstrap a cluster. */
+/** Long enough for a replica to forget silent addresses. */
 const ALONE_MS = 45_000;
 /** Long enough for returning replicas to elect a leader, and for a leader's scan. */
-export const RETURN_MS = 25_000;
+const RETURN_MS = 25_000;
+/** The longest copy that fits the time of a hand-over, which settles for one copy after 75%. */
+const FITTING_FILL_MS = handOverLateMs(HAND_OVER_MS);
 
 /** The parts of a run that an outage needs. */
 export interface Stage {
@@ -17,9 +19,9 @@ export interface Stage {
   pass(ms: number): Promise<void>;
   /** Lets time pass until the condition holds. Returns false if it does not within that time. */
   until(isMet: () => boolean, withinMs: number): Promise<boolean>;
-  /** Declares that this step may cost the majority. */
-  excuseLoss(): void;
-  isLossExcused(): boolean;
+  /** Declares that this step may destroy the stores of a majority, and so need a person. */
+  riskMajority(): void;
+  isMajorityAtRisk(): boolean;
   /** Whether the run has its verdict, or cannot have one. */
   isOver(): boolean;
   faultsEndInMs(): number;
@@ -33,6 +35,14 @@ export const OUTAGES: Readonly<Record<Outage['type'], (stage: Stage) => Promise<
   copy,
   restore,
 };
+
+/** Scaling in may stop all members at once, and then one copy has to fit the hand-over. */
+export function scaleTo(stage: Stage, size: number): void {
+  const { fleet, orchestrator } = stage;
+  const shrinks = size < orchestrator.pods.length;
+  if (shrinks && fleet.scenario.fillMs > FITTING_FILL_MS) stage.riskMajority();
+  orchestrator.size = size;
+}
 
 function powerOff({ orchestrator }: Stage, hold: Pod['hold']): Pod[] {
   const pods = [...orchestrator.pods];
@@ -55,7 +65,7 @@ async function blackout(stage: Stage): Promise<void> {
 async function copy(stage: Stage): Promise<void> {
   const { orchestrator } = stage;
   while (orchestrator.size > 1) {
-    orchestrator.size -= 1;
+    scaleTo(stage, orchestrator.size - 1);
     await stage.settle();
   }
   const [original] = powerOff(stage, 'pending');
@@ -74,6 +84,7 @@ async function restore(stage: Stage): Promise<void> {
   const old = powerOff(stage, 'down');
   for (const pod of old) pod.isExtra = true;
   orchestrator.template = { ...orchestrator.template, restores };
+  orchestrator.size = Math.max(orchestrator.size, fleet.scenario.voters);
   fleet.safety.forget();
   stage.endClients();
   await stage.settle();
@@ -93,23 +104,4 @@ async function startListed(stage: Stage, pods: readonly Pod[]): Promise<void> {
     orchestrator.delete(pod);
   }
   orchestrator.expectsOutdated = false;
-}
-
-/**
- * Does what the command `recover` does. Returns false if no replica has a cluster, or they have
- * several.
- */
-export function recover(fleet: Fleet): boolean {
-  const asked = fleet.all().map((replica) => {
-    return { ...replica.respond({ abandon: '' } as Offer), replica };
-  });
-  const survivors = survivorsOf(asked);
-  if (survivors[0] === undefined) return false;
-  const { replica, clusterId } = survivors[0];
-  const obstacle = obstacleAmong(survivors, clusterId);
-  // For the other obstacles, the command asks the operator to repeat it.
-  if (obstacle !== undefined) return obstacle.type !== 'other-cluster';
-  fleet.note(`the majority is lost: ${replica.id} is asked to recover`);
-  replica.incarnation.run(() => replica.respond({ abandon: clusterId } as Offer));
-  return true;
 }

@@ -6,7 +6,6 @@ import { ancestorsOfRestored, HoldfastError, RELEASE } from '../../src/base/inde
 import type { LogStore } from '../../src/log-store/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import { NodeStop } from '../../src/embed/node-stop.ts';
-import { VACANT_AFTER_MS } from '../../src/embed/replica/vacancy.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import type { StoreEdit } from '../../src/replica/contract.ts';
 import { IdleStore, writeEmptySeed, readStoredMember, Replica } from '../../src/replica/index.ts';
@@ -107,6 +106,10 @@ export class ReplicaProcess implements SimulatedReplica {
     return this.#replica?.status().waitsFor ?? 'it opens its store';
   }
 
+  get advice(): string {
+    return this.#replica?.advice ?? '';
+  }
+
   get otherCluster(): string {
     return this.#replica?.status().otherCluster ?? '';
   }
@@ -170,15 +173,12 @@ export class ReplicaProcess implements SimulatedReplica {
     if (this.hasResumed) fleet.met(formerClusterId === '' ? 'resumed' : 'spareReturned');
     const budget = this.#budget;
     const versions = { release: RELEASE, newestLevel, holdsLevel: false, machines: [], budget };
-    const { voters, isEphemeral, isInMemory, manualRecovery } = fleet.scenario;
     const shared = {
-      voters,
-      isEphemeral,
-      manualRecovery,
-      vacantAfterMs: isEphemeral ? VACANT_AFTER_MS[isInMemory ? 'memory' : 'disk'] : undefined,
+      voters: fleet.scenario.voters,
+      clusterName: CLUSTER_NAME,
+      discover: 'dns:replicas:7400',
       soleVoterUpTo: stored.soleVoterUpTo,
       storedLog: stored.log,
-      createUntil: Infinity,
       hasSecret: (fleet.backups?.secrets.length ?? 0) > 0,
       isAdvertised: fleet.backups?.isAdvertised === true,
     };
@@ -288,9 +288,8 @@ export class ReplicaProcess implements SimulatedReplica {
     const empty = (): Promise<void> =>
       writeEmptySeed(this.#store, cluster, state, this.incarnation);
     const backup = (): Promise<void> | undefined => this.#backups?.writeSeed(this.#store, this.id);
-    const has = { hasBackup: this.#backups?.hasBackup === true, hasFile: !!this.setup.restores };
-    const facts = { mode: 'replica', mayCreate: true, ...has } as const;
-    await writeOrigin(facts, { backup, file: empty, empty }, this.incarnation);
+    const facts = { hasBackup: this.#backups?.hasBackup === true, hasFile: !!this.setup.restores };
+    await writeOrigin(facts, { backup, file: empty, empty });
   }
 
   #createNode(start: NodeStart, failed: (error: unknown) => void): SimulatedNode {
@@ -304,7 +303,7 @@ export class ReplicaProcess implements SimulatedReplica {
       holdsLevel: false,
       peers: new Map(start.type === 'bootstrap' ? [[id, address]] : []),
       replica: {
-        autopilot: { voters: scenario.voters, isEphemeral: scenario.isEphemeral },
+        autopilot: { voters: scenario.voters },
         joins: start.type === 'join' ? start.cluster : undefined,
       },
       certificate: undefined,
@@ -333,7 +332,6 @@ function stopperOf(replica: Replica, process: SimulatedProcess, backups?: AutoBa
     {
       now: () => process.now(),
       program: {
-        client: () => undefined,
         effects: { stop: () => undefined },
         leaderships: { end: ignore },
       },

@@ -1,6 +1,5 @@
 /** A simulated run of identical replicas, which an orchestrator changes under faults. */
-import { messageOf, unreachable, handOverLateMs } from '../../src/base/index.ts';
-import type { NodeId } from '../../src/raft/index.ts';
+import { messageOf, unreachable } from '../../src/base/index.ts';
 import type { Violation } from '../simulation/run-record.ts';
 import { busyService, peakOf } from './busy/peak.ts';
 import { BusyTrial } from './busy/trial.ts';
@@ -10,11 +9,11 @@ import { Fleet } from './fleet.ts';
 import { copiesOf, hasLostMajority, membershipFault, recoveryFault, voteFault } from './health.ts';
 import { isAvailable, Orchestrator, templateOf } from './orchestrator.ts';
 import { HOLDER_TTL_MS, Holders } from './holders.ts';
-import { badRelease, disaster, firstStart, mustServe, reboot } from './mishaps.ts';
-import { OUTAGES, recover, type Stage } from './outages.ts';
-import { HAND_OVER_MS } from './process.ts';
+import { badRelease, disaster, firstStart, hiddenPartition, reboot } from './mishaps.ts';
+import { init, recover } from './operator.ts';
+import { OUTAGES, scaleTo, type Stage } from './outages.ts';
 import type { SimulatedReplica } from './fleet-view.ts';
-import { BALLAST, drawScenario, healsItself } from './scenario.ts';
+import { BALLAST, drawScenario } from './scenario.ts';
 import type { Change, Deploy, Peak, Scenario, Step } from './scenario.ts';
 import { Site } from './site.ts';
 
@@ -25,10 +24,8 @@ const STEP_MS = 40_000;
 const REST_MS = 2_000;
 /** The extra standbys of a deploy are removed within this time. */
 const IDLE_MS = 65_000;
-/** The survivor of two serves again within this time. */
-const HEAL_MS = 60_000;
-/** The longest copy that fits the time of a hand-over, which settles for one copy after 75%. */
-const FITTING_FILL_MS = handOverLateMs(HAND_OVER_MS);
+/** A replica says what to type within this time. It first forgets the addresses of lost ones. */
+const ADVICE_MS = 120_000;
 
 export interface ReplicaRunOptions {
   readonly seed: number;
@@ -75,6 +72,12 @@ export async function runReplicas(options: ReplicaRunOptions): Promise<ReplicaRu
   return { seed, violation: violations.first, nodes: fleet.scenario.size, ...result };
 }
 
+/** Starts and stops the wanted replicas, and lets a service that has no cluster begin one. */
+function operate(fleet: Fleet, orchestrator: Orchestrator): void {
+  orchestrator.reconcile();
+  if (fleet.safety.cluster.membership === undefined) init(fleet, orchestrator);
+}
+
 class ReplicaRun {
   faults = 0;
   operations = 0;
@@ -86,8 +89,10 @@ class ReplicaRun {
   #clients: Clients | undefined = undefined;
   /** The highest fencing token so far, in any cluster. */
   #token = 0;
-  /** Whether faults or crashes in the current step may legitimately cost the majority. */
-  #mayLose = false;
+  /** Whether the current step may destroy the stores of a majority. A person then acts. */
+  #mayLoseMajority = false;
+  /** Whether the current step cuts off replicas, which the leader then passes over. */
+  #isPartitioned = false;
   #faultsEndAtMs = 0;
   /**
    * During a deploy, the log index up to which two replicas must hold the log; undefined if that is
@@ -101,10 +106,16 @@ class ReplicaRun {
     this.#holders = new Holders(fleet);
     const { neighborSize: size } = fleet.scenario;
     if (size > 0) {
-      const other = new Fleet(fleet.site, { ...fleet.scenario, size, fillMs: 0 }, 'n');
+      const other = new Fleet(
+        fleet.site,
+        { ...fleet.scenario, size, voters: size < 3 ? 1 : 3, fillMs: 0 },
+        'n',
+      );
       [fleet.neighbor, other.neighbor] = [other, fleet];
       // A new replica follows the majority of its records, which reused addresses rarely reach.
       fleet.discovery.strays = () => {
+        // Without backups, only discovery shows a returning disk that a person has replaced it.
+        if (this.#orchestrator.expectsOutdated) return undefined;
         const leader = other.all().find(({ view }) => view.mayLead);
         return leader && fleet.all().some(({ isReady }) => isReady) ? [leader.address] : undefined;
       };
@@ -112,13 +123,14 @@ class ReplicaRun {
     }
     fleet.onReady = (replica) => this.#checkReady(replica);
     fleet.safety.onCommitted = (before, after) => {
-      const fault = this.#mayLose ? undefined : voteFault(fleet, before, after);
+      if (this.#mayLoseMajority || this.#isPartitioned) return;
+      const fault = voteFault(fleet, before, after);
       if (fault !== undefined) fleet.violations.report('proven-votes', fault);
     };
     fleet.safety.onNewCluster = (survivor) => {
       const fault = survivor && recoveryFault(fleet, survivor);
       if (fault !== undefined) fleet.violations.report('recovers-well', fault);
-      if (this.#clients !== undefined && !this.#mayLose) {
+      if (this.#clients !== undefined && !this.#mayLoseMajority) {
         fleet.violations.report('no-loss', 'the cluster is lost in a step without crashes');
       }
       this.#endClients();
@@ -170,8 +182,8 @@ class ReplicaRun {
     const fleet = this.#fleet;
     const { world, safety, violations } = fleet;
     for (const endMs = world.now + withinMs; world.now < endMs && !this.#isOver;) {
-      this.#orchestrator.reconcile();
-      this.#neighbor?.reconcile();
+      operate(fleet, this.#orchestrator);
+      if (this.#neighbor !== undefined) operate(fleet.neighbor!, this.#neighbor);
       await world.run(POLL_INTERVAL_MS);
       safety.observeAll();
       fleet.neighbor?.safety.observeAll();
@@ -194,17 +206,17 @@ class ReplicaRun {
     fleet.note(`step: ${JSON.stringify(change)}, faults for ${faultsMs} ms`);
     fleet.met(change.type);
     if (this.#neighbor?.isDone === true) this.#neighbor.template = templateOf(false);
-    this.#mayLose = orchestrator.expectsFailures = faultsMs > 0;
+    this.#mayLoseMajority = orchestrator.expectsFailures = faultsMs > 0;
+    this.#isPartitioned = change.type === 'hiddenPartition';
     if (faultsMs > 0) this.faults += injectFaults(fleet, orchestrator, faultsMs);
     const before = this.#clients?.history().length;
     await this.#change(change);
     await this.#pass(this.#faultsEndAtMs - fleet.world.now);
-    if (healsItself(fleet.scenario)) await mustServe(this.#stage(), () => this.#waits(), REST_MS);
     await this.#settle();
     this.#copiedIndex = undefined;
-    const isSmooth = !this.#mayLose && ['deploy', 'smallDeploy', 'scale'].includes(change.type);
-    const calls = isSmooth ? (this.#clients?.history().slice(before) ?? []) : [];
-    const failed = calls.find(({ error }) => error !== undefined);
+    const isSmooth =
+      !this.#mayLoseMajority && ['deploy', 'smallDeploy', 'scale'].includes(change.type);
+    const failed = isSmooth ? this.#clients?.firstFailure(before ?? 0) : undefined;
     if (failed !== undefined) {
       fleet.violations.report('calls-succeed', `a call fails with ${failed.error} without a fault`);
     }
@@ -219,7 +231,6 @@ class ReplicaRun {
   async #change(change: Change): Promise<void> {
     const { scenario } = this.#fleet;
     const orchestrator = this.#orchestrator;
-    const { pods } = orchestrator;
     switch (change.type) {
       case 'create':
         return await firstStart(this.#stage(), change.obstacle);
@@ -231,10 +242,7 @@ class ReplicaRun {
       case 'reboot':
         return await reboot(this.#stage());
       case 'scale':
-        // Scaling in may stop all members at once, and then one copy has to fit the hand-over.
-        this.#mayLose ||= change.size < pods.length && scenario.fillMs > FITTING_FILL_MS;
-        orchestrator.size = change.size;
-        return;
+        return scaleTo(this.#stage(), change.size);
       case 'deploy':
         return await this.#deploy(change);
       case 'restart':
@@ -245,13 +253,15 @@ class ReplicaRun {
         orchestrator.template = { ...templateOf(false), stateBytes: BALLAST.bytes };
         return;
       case 'killLeader':
-        return await this.#killLeader();
+        return this.#killLeader();
       case 'blackout':
       case 'copy':
       case 'restore':
         return await OUTAGES[change.type](this.#stage());
       case 'disaster':
-        return await disaster(this.#stage(), change);
+        return disaster(this.#stage(), change);
+      case 'hiddenPartition':
+        return await hiddenPartition(this.#stage());
       case 'idle':
         return await this.#idle();
       default:
@@ -265,8 +275,8 @@ class ReplicaRun {
       orchestrator: this.#orchestrator,
       pass: (ms) => this.#pass(ms),
       until: (isMet, withinMs) => this.#until(isMet, withinMs),
-      excuseLoss: () => (this.#mayLose = true),
-      isLossExcused: () => this.#mayLose || this.#isOver,
+      riskMajority: () => (this.#mayLoseMajority = true),
+      isMajorityAtRisk: () => this.#mayLoseMajority || this.#isOver,
       isOver: () => this.#isOver,
       faultsEndInMs: () => Math.max(0, this.#faultsEndAtMs - this.#fleet.world.now),
       settle: () => this.#settle(),
@@ -274,31 +284,35 @@ class ReplicaRun {
     };
   }
 
-  async #killLeader(): Promise<void> {
-    const { scenario, safety, dice, violations } = this.#fleet;
+  #killLeader(): void {
+    const { safety, dice } = this.#fleet;
     const { pods } = this.#orchestrator;
-    const { leader } = safety.cluster;
-    const mustHeal = pods.length === 2 && scenario.isEphemeral && !this.#mayLose;
-    this.#mayLose ||= pods.length < 3 && !mustHeal;
-    const hitsLeader = pods.length !== 2 || dice.chance(0.5);
-    const pod = pods.find(({ process }) => (process === leader) === hitsLeader);
-    if (pod === undefined) return;
-    const lostId = pod.process?.id as NodeId;
-    this.#orchestrator.destroy(pod, dice.chance(0.5));
-    const isHealed = (): boolean => safety.cluster.membership?.members[lostId] === undefined;
-    if (!mustHeal || (await this.#until(isHealed, HEAL_MS))) return;
-    if (!this.#isOver) violations.report('heals', 'the survivor of two does not go on');
+    this.#mayLoseMajority ||= !this.#canSpareOne;
+    const pod = pods.find(({ process }) => process === safety.cluster.leader);
+    if (pod !== undefined) this.#orchestrator.destroy(pod, dice.chance(0.5));
+  }
+
+  /** Whether the other voters that run are a majority without any one of them. */
+  get #canSpareOne(): boolean {
+    const { voters } = this.#fleet.scenario;
+    return 2 * (Math.min(this.#orchestrator.size, voters) - 1) > voters;
+  }
+
+  /** A replica that stops in order may also hand its vote to a standby. */
+  get #canStopOne(): boolean {
+    return this.#canSpareOne || this.#orchestrator.size > this.#fleet.scenario.voters;
   }
 
   async #deploy({ surge, isOlder, rollbackMs }: Deploy): Promise<void> {
     const orchestrator = this.#orchestrator;
     const { template: before, size } = orchestrator;
-    // A single replica always gets surge: stopping it before its successor starts would lose the
-    // data.
-    orchestrator.surge = size === 1 ? 1 : surge;
+    // Without surge, the cluster must be able to do without the replica that stops first.
+    orchestrator.surge = this.#canStopOne ? surge : 1;
     orchestrator.template = templateOf(isOlder);
-    const keepsTwo = size - (orchestrator.surge === 0 ? 1 : 0) >= 2;
-    if (keepsTwo && !this.#mayLose) this.#copiedIndex = this.#fleet.safety.cluster.commitIndex;
+    const copies = this.#fleet.scenario.voters === 1 ? 1 : size;
+    const keepsTwo = copies - (orchestrator.surge === 0 ? 1 : 0) >= 2;
+    if (keepsTwo && !this.#mayLoseMajority)
+      this.#copiedIndex = this.#fleet.safety.cluster.commitIndex;
     if (rollbackMs === undefined) return;
     await this.#pass(rollbackMs);
     this.#fleet.met('rollback');
@@ -308,8 +322,8 @@ class ReplicaRun {
 
   async #restart(how: Extract<Change, { type: 'restart' }>['how']): Promise<void> {
     const orchestrator = this.#orchestrator;
-    const isAllAtOnce = how !== 'rolling' || orchestrator.pods.length === 1;
-    this.#mayLose ||= this.#fleet.scenario.isInMemory && isAllAtOnce;
+    const isAllAtOnce = how !== 'rolling' || !this.#canStopOne;
+    this.#mayLoseMajority ||= this.#fleet.scenario.isInMemory && isAllAtOnce;
     for (const pod of orchestrator.pods) {
       const { process } = pod;
       pod.moves = this.#fleet.dice.chance(0.7);
@@ -336,13 +350,12 @@ class ReplicaRun {
     const fleet = this.#fleet;
     const { world, safety, violations } = fleet;
     const orchestrator = this.#orchestrator;
-    const needsOperator = !healsItself(fleet.scenario);
     let wholeAtMs = world.now;
     const isBlocked = (): boolean => world.now - wholeAtMs >= fleet.scenario.patienceMs;
     const isSettled = (): boolean => {
       if (orchestrator.isRejected) orchestrator.template = templateOf(false);
       orchestrator.isRejected = false;
-      if (needsOperator && this.#mayLose && hasLostMajority(fleet)) return isBlocked();
+      if (this.#mayLoseMajority && hasLostMajority(fleet)) return isBlocked();
       wholeAtMs = world.now;
       const isAtRest = world.now - safety.cluster.changedAtMs >= REST_MS;
       return orchestrator.isDone && isAtRest && !membershipFault(fleet);
@@ -359,14 +372,20 @@ class ReplicaRun {
 
   /** After the loss of a majority, an operator recovers, or replaces all replicas by empty ones. */
   async #repair(): Promise<void> {
-    this.#fleet.met('majorityLost');
-    if (this.#fleet.scenario.recovers && recover(this.#fleet)) {
+    const fleet = this.#fleet;
+    const orchestrator = this.#orchestrator;
+    fleet.met('majorityLost');
+    const isAdvised = (): boolean => fleet.all().some(({ advice }) => advice.includes('`holdfast'));
+    if (!(await this.#until(isAdvised, ADVICE_MS)) && !this.#isOver)
+      return fleet.violations.report('says-why', `no replica names a command. ${this.#waits()}`);
+    orchestrator.size = Math.max(orchestrator.size, fleet.scenario.voters);
+    if (fleet.scenario.recovers && recover(fleet)) {
       await this.#pass(REST_MS);
       return await this.#settle();
     }
-    this.#fleet.note('the majority is lost: all replicas are replaced');
-    for (const pod of this.#orchestrator.pods) this.#orchestrator.destroy(pod, false);
-    this.#fleet.safety.forget();
+    fleet.note('the majority is lost: all replicas are replaced');
+    for (const pod of orchestrator.pods) orchestrator.destroy(pod, false);
+    fleet.safety.forget();
     await this.#settle();
   }
 
@@ -380,7 +399,7 @@ class ReplicaRun {
       (given) => (token = given),
       (error: unknown) => violations.report('liveness', `a call fails: ${messageOf(error)}`),
     );
-    if (scenario.isEphemeral) this.#holders.acquire();
+    if (scenario.recovers) this.#holders.acquire();
     // After a recovery, locks wait for their former holders.
     const isDone = (): boolean => token !== undefined && !this.#holders.isWaiting;
     await this.#until(isDone, STEP_MS + HOLDER_TTL_MS);

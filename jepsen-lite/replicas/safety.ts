@@ -1,15 +1,11 @@
 /** The checks that hold at every moment, whatever the faults are. */
-import { isMember, isVoter, type Membership, type NodeId } from '../../src/raft/index.ts';
+import { isMember, isVoter, majority, type Membership, type NodeId } from '../../src/raft/index.ts';
 import type { MachineObserver } from '../simulation/observed-machine.ts';
 import { StateSafety } from '../simulation/state-safety.ts';
 import { unobserved } from '../simulation/unobserved.ts';
 import type { FleetView, SimulatedReplica } from './fleet-view.ts';
 import type { LoggedMembership } from './store-view.ts';
 
-/**
- * A replica that restarts at a new address is found within this time, plus discovery's staleness.
- */
-const FOUND_MS = 3_000;
 /** A leader notices within this time that a voter has ended. */
 const LATELY_MS = 4_000;
 const NO_RESULT = new Uint8Array(0);
@@ -54,14 +50,14 @@ class ClusterRecord {
 
 export class ReplicaSafety {
   cluster: ClusterRecord;
-  /**
-   * Whether two clusters run because discovery did not list the first one. No guarantee holds then.
-   */
+  /** Whether a replica has joined another service, since the records of both were stale. */
   isBeyondAssumption = false;
+  /** The replicas that a person has asked to begin or to recover a cluster. */
+  readonly asked: WeakSet<SimulatedReplica> = new WeakSet();
   /** Called before a new cluster begins: with the survivor that recovers, or without one. */
   onNewCluster: (survivor?: SimulatedReplica) => void = () => {};
   onCommitted: (before: Membership, after: Membership) => void = () => {};
-  /** Defined with backups. Such a log forbids a bootstrap then, whatever discovery lists. */
+  /** Defined with backups. Only such a log forbids a bootstrap then, and no `init` is needed. */
   hasUnsavedLog: ((replica: SimulatedReplica) => boolean) | undefined = undefined;
   hasFinalOf: (clusterId: string) => boolean = () => false;
   readonly #fleet: FleetView;
@@ -78,25 +74,29 @@ export class ReplicaSafety {
   }
 
   bootstraps(bootstrapper: SimulatedReplica): void {
-    const { world, violations, scenario } = this.#fleet;
-    const belongs = (one: SimulatedReplica): boolean =>
-      one.hasCluster || one === this.#bootstrapper;
-    const members = this.#fleet.all().filter(this.hasUnsavedLog ?? belongs);
-    const listedByMs = this.hasUnsavedLog ? Infinity : world.now - scenario.staleMs - FOUND_MS;
-    const listed = members.find((one) => !one.hasResumed || one.startedAtMs < listedByMs);
-    if (listed !== undefined) {
-      const text = `${bootstrapper.id} bootstraps a cluster, though ${listed.id} belongs to one`;
-      violations.report('one-cluster', text, [bootstrapper.id, listed.id]);
+    const { violations } = this.#fleet;
+    const { id } = bootstrapper;
+    const member = this.#fleet.all().find(this.hasUnsavedLog ?? (({ hasCluster }) => hasCluster));
+    if (member !== undefined) {
+      const text = `${id} bootstraps a cluster, though ${member.id} belongs to one`;
+      violations.report('one-cluster', text, [id, member.id]);
+    } else if (this.hasUnsavedLog === undefined && !this.asked.delete(bootstrapper)) {
+      violations.report('one-cluster', `${id} bootstraps a cluster without \`holdfast init\``, [
+        id,
+      ]);
     }
     this.#fleet.met(this.#bootstrapper === undefined ? 'bootstrapped' : 'bootstrappedAgain');
     this.#bootstrapper = bootstrapper;
-    this.isBeyondAssumption ||= members.length > 0;
     this.onNewCluster();
     this.forget();
   }
 
   /** A survivor begins a successor of the cluster. */
   recovers(survivor: SimulatedReplica): void {
+    if (!this.asked.delete(survivor)) {
+      const text = `${survivor.id} gives up its cluster, and no person has asked for that`;
+      this.#fleet.violations.report('no-loss', text, [survivor.id]);
+    }
     this.onNewCluster(survivor);
     this.forget();
   }
@@ -128,14 +128,13 @@ export class ReplicaSafety {
     });
   }
 
-  /** A voter on a persistent store may end as a voter, if a majority has run until lately. */
+  /** A voter may end as a voter, if a majority has run until lately. */
   #mayKeepVote(id: string, membership: Membership | undefined): boolean {
-    const { scenario, world } = this.#fleet;
+    const { world } = this.#fleet;
     const { voters = [] } = membership ?? {};
     const others = voters.filter((one) => one !== id);
     const lately = others.filter((one) => world.now - (this.#ranAtMs.get(one) ?? 0) < LATELY_MS);
-    const isSpared = others.length < voters.length && 2 * lately.length > voters.length;
-    return !scenario.isEphemeral && isSpared;
+    return others.length < voters.length && 2 * lately.length > voters.length;
   }
 
   observeAll(): void {
@@ -186,10 +185,18 @@ export class ReplicaSafety {
     const before = this.cluster.membership;
     this.cluster.memberships.push(logged);
     if (JSON.stringify(before) === JSON.stringify(logged.membership)) return;
+    if (before !== undefined) this.#checkVotesKept(before, logged.membership);
     if (before !== undefined) this.onCommitted(before, logged.membership);
     this.cluster.changedAtMs = this.#fleet.world.now;
     const joint = outgoing.length === 0 ? '' : ` and ${outgoing.join()}`;
     this.#fleet.note(`committed: voters ${voters.join()}${joint}; standbys ${learners.join()}`);
+  }
+
+  /** No change lowers the number of disks that must have a write before it is acknowledged. */
+  #checkVotesKept(before: Membership, { voters }: Membership): void {
+    if (majority(voters.length) >= majority(before.voters.length)) return;
+    const text = `${voters.length} voters follow ${before.voters.length}`;
+    this.#fleet.violations.report('votes-kept', text);
   }
 
   /**

@@ -8,25 +8,26 @@ export const BALLAST = { keys: 20, bytes: 4_000 } as const;
 export type Change =
   /**
    * The first replicas start. `oldProcesses`: in a rollout over processes that have no replica.
-   * `blindReplica`: discovery fails for the lowest address after its first result.
+   * `oneAtATime`: each starts once the one before is ready.
    */
-  | { readonly type: 'create'; readonly obstacle?: 'oldProcesses' | 'blindReplica' }
+  | { readonly type: 'create'; readonly obstacle?: 'oldProcesses' | 'oneAtATime' }
   | Deploy
   | BadRelease
   | Peak
-  /** A replica on a persistent store stops, and returns after a second of three has died. */
+  /** One or two of three replicas stop, and return on their stores after the third has died. */
   | { readonly type: 'reboot' }
+  /** Empty replicas start behind a partition, where discovery lists only their side. */
+  | { readonly type: 'hiddenPartition' }
   | { readonly type: 'scale'; readonly size: number }
   /** Each replica is stopped, and started on its store: one after another, or all at once. */
   | { readonly type: 'restart'; readonly how: 'rolling' | 'together' | 'powerLoss' }
-  /** The leader, or either of two, gets SIGKILL, and is replaced by one with an empty store. */
+  /** The leader gets SIGKILL, and is replaced by one with an empty store. */
   | { readonly type: 'killLeader' }
   /**
    * This many replicas survive, or else all but a majority of the voters. The others are replaced
-   * by replicas with empty stores. With `staysListed`, their closed ports stay in discovery
-   * instead, as in a crash loop.
+   * by replicas with empty stores.
    */
-  | { readonly type: 'disaster'; readonly survivors?: number; readonly staysListed?: boolean }
+  | { readonly type: 'disaster'; readonly survivors?: number }
   | Outage
   /** A deploy of replicas that have too little memory for the state. */
   | { readonly type: 'smallDeploy' }
@@ -100,12 +101,8 @@ export interface Scenario {
   readonly fillMs: number;
   /** Whether copies to several members share the sender's bandwidth. */
   readonly sharesUplink: boolean;
-  /** The option `ephemeral`. */
-  readonly isEphemeral: boolean;
-  /** Whether a store ends with its process. Only with `isEphemeral`. */
+  /** Whether a store ends with its process, as with the option `mayLoseData`. */
   readonly isInMemory: boolean;
-  /** The option `manualRecovery`. */
-  readonly manualRecovery: boolean;
   /** The size of a second service that takes its addresses from the same pool; 0 for none. */
   readonly neighborSize: number;
   /** Whether the operator runs `recover` after the loss of a majority, or replaces all replicas. */
@@ -118,53 +115,51 @@ export interface Scenario {
   readonly steps: readonly Step[];
 }
 
-/** Whether the service must get over the loss of its majority without an operator. */
-export function healsItself({ isEphemeral, manualRecovery }: Scenario): boolean {
-  return isEphemeral && !manualRecovery;
-}
-
 export function drawScenario(seed: number): Scenario {
   const base = drawSurroundings(seed);
   const dice = new RandomSource(randomFor(seed, 'mishaps'));
   const [create, ...later] = base.steps as [Step, ...Step[]];
-  // These stores return after they have lost their addresses, against what `ephemeral` declares.
-  const hasOutage = later.some(({ change }) =>
-    ['blackout', 'copy', 'restore'].includes(change.type),
-  );
   const obstacle = dice.pick([
     undefined,
     undefined,
     undefined,
     'oldProcesses',
-    'blindReplica',
+    'oneAtATime',
   ] as const);
-  // An address that discovery lists only now and then is forgotten, and its time begins anew.
-  const isPossible =
-    obstacle === 'oldProcesses' ? base.isEphemeral && base.omitted < 0.9 : base.size > 1;
-  const first =
-    obstacle && isPossible ? { ...create, change: { type: 'create', obstacle } as const } : create;
+  const first = obstacle ? { ...create, change: { type: 'create', obstacle } as const } : create;
   const mishap = dice.chance(0.5) && drawMishap(dice, base);
   const faultsMs = dice.chance(0.3) ? Math.round(dice.between(4_000, 16_000)) : 0;
-  if (mishap !== false && mishap.type === 'disaster') {
-    // With standby and spares, several survivors have to choose one of them.
-    const size = base.size + dice.pick([0, 1, 2, 2]);
-    const steps = [first, { change: mishap, faultsMs }];
-    const settings = { ...base.settings, voteDelayMs: 15_000 };
-    return { ...base, size, isInMemory: dice.chance(0.4), manualRecovery: false, settings, steps };
-  }
+  const steps = mishap
+    ? [first, { change: mishap, faultsMs }, ...later.slice(1)]
+    : [first, ...later];
+  const has = (...types: readonly Change['type'][]): boolean =>
+    steps.some(({ change }) => types.includes(change.type));
+  // With standby and spares, an operator has to choose one of several survivors.
+  const size = base.size + (has('disaster') && !has('reboot') ? dice.pick([0, 1, 2, 2]) : 0);
+  const voters = has('copy') || size < 3 ? 1 : size < base.voters ? 3 : base.voters;
   return {
     ...base,
-    isInMemory: base.isEphemeral && !hasOutage && dice.chance(0.4),
-    manualRecovery: hasOutage || dice.chance(0.1),
+    size,
+    voters,
+    // A copy of a store, or a cluster beside its restore, is noticed only if discovery lists it.
+    omitted: has('copy', 'restore') ? 0 : base.omitted,
+    isInMemory: !has('blackout', 'copy', 'restore', 'reboot') && dice.chance(0.2),
     settings: { ...base.settings, voteDelayMs: dice.pick([15_000, 15_000, 60_000]) },
-    steps: mishap ? [first, { change: mishap, faultsMs }, ...later.slice(1)] : [first, ...later],
+    steps: steps.map((step) => withMajority(step, voters)),
   };
 }
 
-function drawMishap(dice: RandomSource, { size, isEphemeral }: Omit<Scenario, Mishaps>): Change {
-  if (!isEphemeral && size === 3 && dice.chance(0.5)) return { type: 'reboot' };
-  if (isEphemeral && size > 2 && dice.chance(0.6))
-    return { type: 'disaster', staysListed: dice.chance(0.3) };
+/** Scaling to fewer replicas than a majority of the voters would stop the cluster. */
+function withMajority(step: Step, voters: number): Step {
+  const { change } = step;
+  if (change.type !== 'scale') return step;
+  return { ...step, change: { ...change, size: Math.max(change.size, (voters + 1) / 2) } };
+}
+
+function drawMishap(dice: RandomSource, { size }: Omit<Scenario, Mishaps>): Change {
+  if (size === 3 && dice.chance(0.3)) return { type: 'reboot' };
+  if (dice.chance(0.25)) return { type: 'hiddenPartition' };
+  if (size > 2 && dice.chance(0.5)) return { type: 'disaster' };
   return {
     type: 'badRelease',
     surge: dice.pick([0.25, 0.25, 1]),
@@ -174,7 +169,7 @@ function drawMishap(dice: RandomSource, { size, isEphemeral }: Omit<Scenario, Mi
   };
 }
 
-type Mishaps = 'isInMemory' | 'manualRecovery';
+type Mishaps = 'isInMemory';
 
 function drawSurroundings(seed: number): Omit<Scenario, Mishaps> {
   const service = drawService(seed);
@@ -182,21 +177,18 @@ function drawSurroundings(seed: number): Omit<Scenario, Mishaps> {
   const types = ['blackout', 'copy', 'restore', 'smallDeploy'] as const;
   const odd = dice.chance(0.35) ? [{ change: { type: dice.pick(types) }, faultsMs: 0 }] : [];
   const neighborSize = dice.chance(0.2) ? dice.pick([1, 2, 3]) : 0;
-  const isPair = dice.chance(0.15);
   return {
     ...service,
-    size: isPair ? 2 : service.size,
     reusesAddresses: service.reusesAddresses || neighborSize > 0,
     // A set grows until its writes alone fill such a link.
     sharesUplink: dice.chance(0.7) && service.workload === 'register',
-    isEphemeral: isPair || dice.chance(0.5),
     neighborSize,
     recovers: dice.chance(0.6),
     steps: [...service.steps, ...odd],
   };
 }
 
-type Surroundings = 'sharesUplink' | 'isEphemeral' | 'neighborSize' | 'recovers';
+type Surroundings = 'sharesUplink' | 'neighborSize' | 'recovers';
 
 function drawService(seed: number): Omit<Scenario, Surroundings | Mishaps> {
   const dice = new RandomSource(randomFor(seed, 'replicas'));

@@ -18,6 +18,7 @@ import {
   encodeQuery,
   levelForCommand,
   RegistryStateMachine,
+  shedding,
 } from '../../src/registry/index.ts';
 import type { RegistryLimits, Revision, Rights } from '../../src/registry/index.ts';
 import type { RegistryView } from '../../src/registry/registry-view.ts';
@@ -38,13 +39,17 @@ export const CLUSTER_NAME = 'simulated';
 /** A node's application, from one start of the node to its end. */
 export interface Application {
   readonly stateMachine: StateMachine;
+  /** See `NodeOptions`. True for a user's machine. */
+  readonly mayAwaitSnapshot?: boolean;
+  /** See `NodeOptions`. */
+  readonly shedding?: typeof shedding;
   /** The state of the registry; absent if the application has none. */
   readonly registry?: RegistryView;
   /**
    * Creates the keeper of the notes that a leader adds to log entries, such as its wall-clock time.
    * Absent if the application has none.
    */
-  notes?(incarnation: SimulatedProcess): LogNoteKeeper;
+  notes?(incarnation: Pick<SimulatedProcess, 'date'>): LogNoteKeeper;
   /** Lets the node of a replica count its downtime. */
   readonly downtime?: DatedState;
   /** Lets the node of a replica put upgrades off until they are used. */
@@ -182,6 +187,7 @@ export function registryApplication(
   });
   return {
     stateMachine: registry,
+    shedding,
     registry: registry.view,
     notes: (incarnation) => new WallClock(() => incarnation.date(), registry),
     downtime: datedState(registry),

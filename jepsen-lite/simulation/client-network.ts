@@ -8,13 +8,9 @@ import type { RegistryClient } from '../../src/client/registry-client.ts';
 import { GUEST } from '../../src/registry/index.ts';
 import type { ClientCutFault } from '../faults/fault.ts';
 import type { Interruption } from '../workloads/holds/programs.ts';
+import type { ThreadRoute } from '../../src/embed/thread/environment.ts';
 import { ClientConnection, type ConnectionHost } from './client-connection.ts';
-import {
-  linkedRegistry,
-  simulatedRegistry,
-  type ClientParts,
-  type LinkedRegistry,
-} from './client.ts';
+import { simulatedLink, simulatedRegistry, type ClientParts } from './client.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { BALANCER, Balancer } from './dialing/balancer.ts';
 import { fromNode, othersOf, type SimulatedOthers } from './dialing/detours.ts';
@@ -58,12 +54,12 @@ export interface SimulatedClient {
     process: SimulatedProcess,
     options: RegistryOptions,
     link: ProcessLink,
-  ) => ProcessClient;
+  ) => ProcessRoute;
   /** Returns the detours of a program on the node `id`; undefined if the run has none. */
   readonly othersOf: (id: string, process: SimulatedProcess) => SimulatedOthers | undefined;
 }
 
-interface ProcessClient extends LinkedRegistry {
+interface ProcessRoute extends ThreadRoute {
   /** Closes its connections, as the end of its process does. */
   readonly disconnect: () => void;
 }
@@ -165,7 +161,7 @@ export class ClientNetwork {
         const ids = only === undefined ? [...cluster.initialMembers.keys()] : [only];
         const link = { ...this.#linkTo(via ?? ids, process), ...timeouts };
         const from = own === undefined ? checked : { ...unchecked, namesCluster: true };
-        return processClient({ ...link, options, own, open: opener(from, process, via) });
+        return processRoute({ ...link, options, own, open: opener(from, process, via) });
       },
       othersOf: (id, process) => (this.#hasRoutes ? detours(id, process, unchecked) : undefined),
       openTo: (id, events, asProgram) => {
@@ -319,7 +315,7 @@ export class ClientNetwork {
   }
 }
 
-function processClient(parts: ClientParts): ProcessClient {
+function processRoute(parts: ClientParts): ProcessRoute {
   const channels: Channel[] = [];
   const open: OpenEndpoint = (address, events) => {
     const own = address === parts.own?.address ? openOwn(parts.own, events, {}) : undefined;
@@ -327,7 +323,8 @@ function processClient(parts: ClientParts): ProcessClient {
     return channels.at(-1)!;
   };
   return {
-    ...linkedRegistry({ ...parts, open }),
+    link: simulatedLink({ ...parts, open }),
+    open,
     disconnect: () => channels.forEach((channel) => channel.close()),
   };
 }

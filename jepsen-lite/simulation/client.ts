@@ -30,18 +30,19 @@ export interface ClientParts {
 
 /** Creates a registry client like the one that `connect` returns, over simulated connections. */
 export function simulatedRegistry(parts: ClientParts): RegistryClient {
-  return linkedRegistry(parts).registry;
+  const { incarnation, open, connectTimeoutMs, silenceMs } = parts;
+  const link = simulatedLink(parts);
+  const members = new MemberCalls(link, {
+    open: ({ address }, events) => open(address, events),
+    environment: incarnation,
+    connectTimeoutMs,
+    silenceMs,
+  });
+  return new RegistryClient(link, incarnation, registrySettings(parts.options), members);
 }
 
-export interface LinkedRegistry {
-  readonly registry: RegistryClient;
-  readonly link: RetryingLink;
-}
-
-/** Like `simulatedRegistry`, and also returns the client's link. */
-export function linkedRegistry(parts: ClientParts): LinkedRegistry {
+export function simulatedLink(parts: ClientParts): RetryingLink {
   const { incarnation, endpoints, open, connectTimeoutMs, silenceMs, holder } = parts;
-  const settings = registrySettings(parts.options);
   const options = {
     endpoints,
     open,
@@ -49,16 +50,9 @@ export function linkedRegistry(parts: ClientParts): LinkedRegistry {
     followLeader: endpoints instanceof Endpoints || endpoints.length > 1,
     others: parts.others,
     own: parts.own,
-    maxInFlight: settings.maxInFlight,
+    maxInFlight: registrySettings(parts.options).maxInFlight,
     connectTimeoutMs,
     silenceMs,
   };
-  const link = holder === undefined ? new RetryingLink(options) : new HolderLink(options, holder);
-  const members = new MemberCalls(link, {
-    open: ({ address }, events) => open(address, events),
-    environment: incarnation,
-    connectTimeoutMs,
-    silenceMs,
-  });
-  return { registry: new RegistryClient(link, incarnation, settings, members), link };
+  return holder === undefined ? new RetryingLink(options) : new HolderLink(options, holder);
 }

@@ -163,8 +163,7 @@ interface Cast {
 }
 
 /**
- * Whether the faults allow nodes of the first release. Those bootstrap by other rules, and exchange
- * neither their timing settings nor the members that they know.
+ * Whether the faults allow nodes that support only the first level.
  */
 function allowsOlder(extras: readonly Extra[], hasAllFaults: boolean): boolean {
   return hasAllFaults && !APART_FROM_FIRST.some((extra) => extras.includes(extra));

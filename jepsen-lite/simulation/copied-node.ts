@@ -4,7 +4,6 @@
  * acknowledge and vote independently. The checks do not see the copy's messages, so a node that
  * counts one appears to lead or commit without a majority, and is reported.
  */
-import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { WriteBatch } from '../../src/log-store/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import type { SimulatedCluster } from './cluster.ts';
@@ -77,7 +76,6 @@ export class CopiedNodes {
     if (isStalled || disk.fault !== undefined) return `${id} may be paused`;
     if (this.#cluster.network.hasCuts) return 'links are cut';
     for (const other of this.#cluster.hosts.values()) {
-      if (other.newestLevel === FIRST_LEVEL) return `${other.id} runs the first release`;
       if (other.id === id) continue;
       const isKnown = other.node?.isConnectedTo(id) === true && node.isConnectedTo(other.id);
       if (!isKnown) return `${other.id} is not connected to ${id}`;

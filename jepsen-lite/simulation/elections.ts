@@ -23,6 +23,8 @@ export class GivenVotes {
   readonly #given = new Map<string, Set<string>>();
   /** The vote requests, by term and candidate. Each gives the end of the candidate's log. */
   readonly #asked = new Map<string, Extract<PeerMessage, { type: 'voteRequest' }>>();
+  /** The memberships with which candidates have asked for votes, by term and candidate. */
+  readonly #campaigns = new Map<string, Membership>();
 
   sent(message: Extract<PeerMessage, { type: 'voteResponse' }>): void {
     if (!message.granted) return;
@@ -32,8 +34,11 @@ export class GivenVotes {
     voters.add(message.from);
   }
 
-  asked(message: Extract<PeerMessage, { type: 'voteRequest' }>): void {
-    this.#asked.set(`${message.term} ${message.from}`, message);
+  /** @param active the candidate's membership, which cannot change while it campaigns */
+  asked(message: Extract<PeerMessage, { type: 'voteRequest' }>, active?: Membership): void {
+    const key = `${message.term} ${message.from}`;
+    if (active !== undefined && !this.#asked.has(key)) this.#campaigns.set(key, active);
+    this.#asked.set(key, message);
   }
 
   /**
@@ -59,10 +64,17 @@ export class GivenVotes {
     return `${node} voted for ${votedFor}, ${shown}, its own with ${last} of term ${lastTerm}`;
   }
 
-  /** Whether the candidate had a majority by one of these memberships, counting its own vote. */
+  /**
+   * Whether the candidate had a majority, counting its own vote. A sole voter asks for none, so one
+   * of `memberships` must do for it.
+   */
   suffice(candidate: string, term: number, memberships: readonly Membership[]): boolean {
-    const given = this.#given.get(`${term} ${candidate}`);
+    const key = `${term} ${candidate}`;
+    const given = this.#given.get(key);
+    const own = this.#campaigns.get(key);
     const has = (id: string): boolean => id === candidate || given?.has(id) === true;
-    return memberships.some((membership) => isQuorum(membership, has));
+    return (own === undefined ? memberships : [own]).some((membership) =>
+      isQuorum(membership, has),
+    );
   }
 }

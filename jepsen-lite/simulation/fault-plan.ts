@@ -15,6 +15,7 @@ import { drawBootstrapFaults } from '../faults/bootstrap-faults.ts';
 import { drawFrozenOwners } from '../faults/frozen-owners.ts';
 import { drawFullMemoryOrHeap } from '../faults/full-memory.ts';
 import { drawHolderPauses } from '../faults/holder-pauses.ts';
+import { drawInterruptedChanges } from '../faults/interrupted-changes.ts';
 import { drawFrozenLeaders, drawSlowLinks, drawUnawareLeaders } from '../faults/late-leaders.ts';
 import { drawLeaderChanges, drawReturns } from '../faults/leader-changes.ts';
 import { drawLostJournals } from '../faults/lost-journals.ts';
@@ -161,10 +162,12 @@ function drawGroups(
     const areAlone = mayBeAlone && random('alone').chance(EXTRAS_ALONE);
     return [...(areAlone ? [] : drawFaults(dice, targets).filter(isAllowed)), ...pauses];
   }
+  const mayInterrupt = kinds.has('membership') && kinds.has('partition');
+  const changes = mayInterrupt ? drawInterruptedChanges(random('changes'), targets) : [];
   // Each draw leaves out some kinds, which may be all of the few that were chosen.
   for (let draws = 0; draws < MAX_DRAWS; draws++) {
     const faults = drawFaults(dice, { ...targets, kinds }).filter(isAllowed);
-    if (faults.length > 0) return [...faults, ...pauses];
+    if (faults.length > 0) return [...faults, ...changes, ...pauses];
   }
-  return pauses;
+  return [...changes, ...pauses];
 }

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../src/raft/index.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/transport/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
-import { FrameDecoder, OutgoingBatch, PROTOCOL_VERSION, WireError } from '../../src/wire/index.ts';
+import { FrameDecoder, OutgoingBatch, WireError } from '../../src/wire/index.ts';
 
 const NO_LIMIT = { maxFrameBytes: Number.MAX_SAFE_INTEGER };
 
@@ -39,7 +39,7 @@ export function decodeMessage(bytes: Uint8Array, from: NodeId, to: NodeId): Peer
     decoder.push(bytes);
     const frame = decoder.next();
     if (frame === undefined) throw new WireError('truncated', 'a frame that waits for its end');
-    const message = decodePeerMessage(frame, { from, to, version: PROTOCOL_VERSION });
+    const message = decodePeerMessage(frame, { from, to });
     if (message === undefined) throw new WireError('unexpected-frame', 'a frame of unknown kind');
     return message;
   } catch (error) {

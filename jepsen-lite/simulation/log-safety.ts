@@ -11,6 +11,7 @@ import { checkAcknowledged, type AcknowledgementContext } from './acknowledged-e
 import { CommitTerms } from './commit-terms.ts';
 import { CommittedEntries } from './committed-entries.ts';
 import { GivenVotes, isQuorum } from './elections.ts';
+import { LoggedMemberships } from './logged-memberships.ts';
 import type { Sometimes } from './sometimes.ts';
 import type { Violations } from './violations.ts';
 
@@ -31,7 +32,7 @@ interface NodeLogs {
   keptThrough: number;
 }
 
-/** A node's active membership, and its recent ones. */
+/** A node's active membership first, and then recent ones. */
 type MembershipsOf = (node: string) => readonly Membership[];
 
 export class LogSafety {
@@ -42,6 +43,7 @@ export class LogSafety {
   readonly #former: { readonly node: string; readonly view: LogView }[] = [];
   readonly #entries = new Map<number, KnownEntry>();
   readonly #votes = new GivenVotes();
+  readonly #memberships = new LoggedMemberships();
   readonly #commits: CommitTerms;
   /** By term, the last entry that was known to be committed when its leader was elected. */
   readonly #committedBefore = new Map<number, number>();
@@ -100,6 +102,7 @@ export class LogSafety {
       const text = `${node} came back in term ${term} without its vote for ${votedFor}`;
       this.#report('durability', `${text}, which was durable`, node);
     }
+    this.#memberships.opened(node, recovered.snapshot);
     const asked = new LogView();
     asked.recover(recovered);
     this.#nodes.set(node, { asked, durable: found, keptThrough: Infinity });
@@ -176,6 +179,7 @@ export class LogSafety {
     const known = this.#entries.get(key);
     if (known === undefined) {
       this.#entries.set(key, { digest, previousTerm });
+      this.#memberships.written(entry);
       return;
     }
     if (known.digest !== digest) {
@@ -195,10 +199,12 @@ export class LogSafety {
     logs.keptThrough = Infinity;
   }
 
-  snapshotSaved(node: string, { index }: SnapshotMeta): void {
+  snapshotSaved(node: string, meta: SnapshotMeta): void {
     const { asked, durable } = this.#logsOf(node);
-    asked.snapshotAt(index);
-    durable.snapshotAt(index);
+    const wrong = this.#memberships.wrongWith(node, asked, meta);
+    if (wrong !== undefined) this.#report('snapshot-membership', wrong, node);
+    asked.snapshotAt(meta.index);
+    durable.snapshotAt(meta.index);
   }
 
   /**
@@ -215,7 +221,7 @@ export class LogSafety {
       this.#leads(from, message.term, membershipsOf, commitOf);
       this.#checkCommit(message, membershipsOf);
     } else if (type === 'voteRequest') {
-      this.#votes.asked(message);
+      this.#votes.asked(message, membershipsOf(from)[0]);
       this.#checkVoteDurable(from, message.term, from);
     } else if (type === 'voteResponse' && message.granted) {
       this.#votes.sent(message);

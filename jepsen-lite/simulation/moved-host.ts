@@ -49,7 +49,7 @@ export function observersOfMovedHost(
       applying: () => now().machine.applying?.(),
       applied: (command, context, result) => now().machine.applied(command, context, result),
       levelLearned: (level, context) => now().machine.levelLearned(level, context),
-      noted: (note, index) => now().machine.noted(note, index),
+      noted: (...noted) => now().machine.noted(...noted),
       cut: () => now().machine.cut(),
       snapshotThrew: (error) => now().machine.snapshotThrew(error),
       restored: (hash) => now().machine.restored(hash),

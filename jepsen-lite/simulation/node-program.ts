@@ -1,12 +1,13 @@
 /** The user's code in the process of a simulated node, such as a handler of effects. */
-import { embeddedRegistry } from '../../src/client/embedded.ts';
+import { clientOn } from '../../src/client/client-on-route.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
 import type { LocalDefinition, LocalMachine } from '../../src/embed/index.ts';
 import type { LeadershipFeed } from '../../src/embed/leadership-feed.ts';
 import type { RaftNode } from '../../src/node/index.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import type { TimerSource } from '../../src/system/index.ts';
-import { CLUSTER_NAME, type Application, type OpenClientChannel } from './application.ts';
+import type { Application, OpenClientChannel } from './application.ts';
+import { routeTo } from './own-route.ts';
 import type { SimulatedProcess } from './process-clock.ts';
 import type { World } from './world.ts';
 
@@ -37,20 +38,17 @@ export function runProgram(
     throw new TypeError('a program needs a node with the registry');
   }
   const timers = timersOf(incarnation, world);
-  const { registry } = embeddedRegistry({
-    openChannel: (events) => openChannel(events),
-    nodeId: id,
-    clusterName: CLUSTER_NAME,
-    environment: {
-      now: () => incarnation.now(),
-      date: () => incarnation.date(),
-      random: () => incarnation.random(),
-      randomBytes: (count) => incarnation.randomBytes(count),
-      ...timers,
-    },
-    settings: registrySettings({}),
-    tls: undefined,
-  });
+  const environment = {
+    now: () => incarnation.now(),
+    date: () => incarnation.date(),
+    random: () => incarnation.random(),
+    randomBytes: (count: number) => incarnation.randomBytes(count),
+    ...timers,
+  };
+  const settings = registrySettings({});
+  const node = { id, address: raft.status().address };
+  const route = routeTo(node, (events) => openChannel(events), { environment, settings });
+  const { registry } = clientOn(route, environment, settings);
   const local = (name: string): LocalMachine => ({
     status: () => raft.status(),
     guest: () => stateMachine.view.machineOf(name),

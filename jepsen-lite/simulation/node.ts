@@ -1,5 +1,4 @@
 /** One process of a node in a simulated cluster: the real node, with a simulated environment. */
-import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
 import { LeadershipFeed } from '../../src/embed/leadership-feed.ts';
 import type { Leaderships } from '../../src/embed/leaderships.ts';
@@ -72,7 +71,7 @@ export class SimulatedNode {
   readonly #terms: LeadershipFeed;
 
   constructor(parts: NodeParts) {
-    const { id, address, incarnation, network, application, newestLevel } = parts;
+    const { id, address, incarnation, network, application } = parts;
     this.id = id;
     this.address = address;
     this.incarnation = incarnation;
@@ -81,7 +80,6 @@ export class SimulatedNode {
     this.#transport = new SimulatedTransport(network, incarnation, id, address);
     this.#transport.certificate = parts.certificate;
     this.#transport.observer = parts.traffic;
-    this.#transport.sendsRelease = newestLevel > FIRST_LEVEL;
     const node = this.#createNode(parts);
     this.briefStatus = () => node.briefStatus();
     this.raft = parts.watching(node);
@@ -123,6 +121,8 @@ export class SimulatedNode {
       store,
       transport: this.#transport,
       stateMachine: new ObservedMachine(application, parts.machine, newestLevel),
+      mayAwaitSnapshot: application.mayAwaitSnapshot === true,
+      shedding: application.shedding,
       notes: notes && observedNotes(notes, parts.machine),
       newestLevel,
       holdLevel: parts.holdsLevel,

@@ -15,6 +15,7 @@ import type { Loss, NetworkObserver, SimulatedNetwork } from './network.ts';
 import type { MachineObserver } from './observed-machine.ts';
 import type { StoreObserver } from './observed-store.ts';
 import type { SimulatedNode } from './node.ts';
+import type { SnapshotReplay } from './snapshot-replay.ts';
 import type { Sometimes } from './sometimes.ts';
 import type { StateSafety } from './state-safety.ts';
 import type { TraceHash } from './trace-hash.ts';
@@ -41,6 +42,7 @@ export interface ObservedCluster {
   readonly log: LogSafety;
   readonly transfers: TransferSafety;
   readonly state: StateSafety;
+  readonly replay: SnapshotReplay;
   readonly levels: LevelSafety;
   readonly acknowledgements: Acknowledgements;
   readonly hosts: ReadonlyMap<string, SimulatedHost>;
@@ -176,32 +178,38 @@ export class ClusterObservers {
         host.applying = 'failed';
         runOutOfMemory();
       },
-      applied: (command, { index, term }, result) => {
+      applied: (command, context, result) => {
+        const { index, term } = context;
         host.isStill = false;
         this.#traced(4, number, index, term);
         const needed = host.node?.application.levels?.neededFor(command) ?? FIRST_LEVEL;
         this.#cluster.levels.applied(id, index, needed, this.#cluster.state.levelOf(id));
         if (this.#cluster.state.applied(id, index, command, result)) {
           this.#cluster.acknowledgements.committed(id, command);
-          const { stateMachine, registry } = host.node!.application;
+          this.#cluster.replay.add({ command, context: { ...context } });
+          // The neighbour's host has no node once it has moved: see `moved-host.ts`.
+          const { stateMachine, registry } = host.node?.application ?? {};
           const { holds, world, acknowledgements } = this.#cluster;
           if (registry !== undefined) {
             holds.applied(registry, index, command, world.now);
             acknowledgements.leases.applied(command);
           }
-          const isBatch = stateMachine.joinedIn?.(command) !== undefined;
+          const isBatch = stateMachine?.joinedIn?.(command) !== undefined;
           if (isBatch) this.#cluster.sometimes.met('writesJoined');
         }
         this.#checkDigests(host, index);
         this.#cluster.log.applied(id, index, term, (isEnough) => this.#anyMembership(isEnough));
       },
-      noted: (note, index) => {
-        this.#cluster.state.applied(id, index, note, NO_RESULT);
+      noted: (note, index, time) => {
+        if (!this.#cluster.state.applied(id, index, note, NO_RESULT)) return;
+        this.#cluster.replay.add({ note, context: { index, time } });
       },
-      levelLearned: (level, { index }) => {
+      levelLearned: (level, context) => {
+        const { index } = context;
         host.isStill = false;
         this.#traced(6, number, index, level);
         if (!this.#cluster.state.levelLearned(id, index, level)) return;
+        this.#cluster.replay.add({ level, context: { ...context } });
         const hasLocks = host.node?.application.levels?.hasLocks() === true;
         this.#cluster.levels.rose(index, { hasLocks, hasCuts: this.#cluster.network.hasCuts });
       },

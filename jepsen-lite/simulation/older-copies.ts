@@ -4,7 +4,6 @@
  * leads and can be reached. Otherwise no node can detect the rollback, so the operator replaces the
  * disk before the node may vote.
  */
-import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedNode } from './node.ts';
@@ -50,9 +49,8 @@ export class OlderCopies {
     if (message.type !== 'appendResponse' || message.result.type !== 'accepted') return;
     const { from, to, term, result } = message;
     const leader = this.#cluster.hosts.get(to)?.node;
-    const { storeId, newestLevel } = this.#cluster.at(from);
-    // The first release does not mark which of its acknowledgements came from an earlier process.
-    if (leader === undefined || newestLevel === FIRST_LEVEL) return;
+    const { storeId } = this.#cluster.at(from);
+    if (leader === undefined) return;
     const known = this.#witnesses.get(from);
     const isSame = known?.leader === leader && known.term === term && known.storeId === storeId;
     if (isSame) known.through = Math.max(known.through, result.matchIndex);
@@ -70,12 +68,9 @@ export class OlderCopies {
    * Whether the leader that received the node's acknowledgements still leads, and the node can
    * reach it.
    */
-  #isAtWork({ leader, term }: Witness, { id, newestLevel, node }: SimulatedHost): boolean {
+  #isAtWork({ leader, term }: Witness, { id, node }: SimulatedHost): boolean {
     const { network, world } = this.#cluster;
-    const host = this.#cluster.at(leader.id);
-    // The first release does not report how far its store's log reaches.
-    const areInformed = newestLevel > FIRST_LEVEL && host.newestLevel > FIRST_LEVEL;
-    if (!areInformed || this.#cluster.leader() !== leader || leader.id === id) return false;
+    if (this.#cluster.leader() !== leader || leader.id === id) return false;
     if (leader.briefStatus().term !== term) return false;
     // A later leader has reached the node first, and replicates the missing entries to it.
     if ((node?.briefStatus().term ?? 0) > term) return false;

@@ -67,7 +67,7 @@ export class Restores {
     const index = node!.raft.appliedIndex;
     const chunks: Uint8Array[] = [];
     for await (const chunk of encodeBackup(
-      { ...origin, revision, time, index },
+      { ...origin, revision, clusterTime: time, index },
       asAsync(captured.chunks()),
     )) {
       chunks.push(chunk);
@@ -152,7 +152,7 @@ export class Restores {
       const store = new RestoredStore(`store-${id}`);
       stores.set(id, store);
       // `restoreBackup` would load code, which takes real time.
-      await restore({ file, store, id, peers }, 'restore');
+      await restore({ file, store, id, peers });
     }
     for (const id of cluster.hosts.keys()) cluster.start(id);
     return cluster;

@@ -1,5 +1,6 @@
 /** Formats a simulated run as text. */
 import { describeOperation } from '../history/describe.ts';
+import { innerLines } from '../history/inner-calls.ts';
 import { faultCounts, rareOf } from '../report/coverage.ts';
 import { isLost, lossText } from '../report/hold-text.ts';
 import { counted } from '../report/numbers.ts';
@@ -98,13 +99,20 @@ const PHASES: Readonly<Record<Phase['name'], string>> = {
   finish: 'last calls',
 };
 
+interface TraceEvent {
+  readonly atMs: number;
+  readonly text: string;
+  /** Lines that are indented below the event. */
+  readonly details?: readonly string[];
+}
+
 /** The faults and operations sorted by time, if there are few enough to read. */
 export function eventLines(record: RunRecord): readonly string[] {
   const { history, violation } = record;
   const faults = record.faults.filter(hadEffect);
   if (faults.length + history.length > MAX_SHOWN) return [];
   const lost = record.holds?.filter(isLost) ?? [];
-  const events = [
+  const events: readonly TraceEvent[] = [
     ...faults.map(({ fault, targets, fromMs, note }) => {
       const whom = ` (${targets.join(', ')})`;
       const detail = [faultDetail(fault), note ?? ''].filter((text) => text !== '').join('; ');
@@ -116,12 +124,16 @@ export function eventLines(record: RunRecord): readonly string[] {
     ...history.map((operation) => ({
       atMs: operation.call / 1e6,
       text: describeOperation(operation),
+      details: innerLines(operation),
     })),
     ...(violation === undefined ? [] : [{ atMs: violation.atMs, text: 'the violation is found' }]),
   ];
   return events
     .toSorted((a, b) => a.atMs - b.atMs)
-    .map(({ atMs, text }) => `  ${atMs.toFixed(1).padStart(9)} ms  ${text}`);
+    .flatMap(({ atMs, text, details = [] }) => {
+      const time = `  ${atMs.toFixed(1).padStart(9)} ms  `;
+      return [time + text, ...details.map((line) => `${' '.repeat(time.length)}  ${line}`)];
+    });
 }
 
 /** A run as `-w json` prints it. */

@@ -37,6 +37,7 @@ import {
   type RecordedWorkload,
 } from './run-workloads.ts';
 import { trySlowRead } from './slow-read-trial.ts';
+import { checkSnapshots } from './snapshot-replay.ts';
 import { checkNoStuckCalls } from './stuck-calls.ts';
 import { WITH_PROGRAMS } from './workload-mix.ts';
 
@@ -198,6 +199,7 @@ class SimulationRun {
     await this.#phase('finish', async () => {
       await this.#finish(this.#workloads.filter((one) => !stopsNodes(one)));
       await this.#finish(this.#workloads.filter(stopsNodes));
+      this.#cluster.replay.endRecording();
       await this.#afterWorkload?.(this.#cluster);
       await new DialingTrial(this.#cluster, this.#clients).run();
       await trySlowRead(this.#cluster);
@@ -209,6 +211,7 @@ class SimulationRun {
       }
     });
     const results = violations.isOver ? [] : this.#check();
+    if (this.#ownPauses === undefined) await checkSnapshots(this.#cluster);
     const record = this.#record(results, performance.now() - begunAt);
     const operations = this.#recorder.scheduled;
     return {

@@ -52,18 +52,12 @@ export function checkMemory({ node }: SimulatedHost, configuration: Configuratio
   if (usedBytes > DEADLY_FACTOR * limit) runOutOfMemory();
 }
 
-/** V8 collects all garbage four times before an allocation fails, so only the first one is real. */
-let allocationError: unknown;
-
 /**
- * Throws the error of a failed allocation. A `RangeError` constructed in code would only reject the
- * command, and not stop the node.
+ * Throws what a failed allocation throws. A real one would end a Worker, in which `--jobs` runs
+ * seeds. Without the built-in's frame, the error would only reject the command.
  */
 export function runOutOfMemory(): never {
-  try {
-    if (allocationError === undefined) void new ArrayBuffer(Number.MAX_SAFE_INTEGER);
-  } catch (error) {
-    allocationError = error;
-  }
-  throw allocationError;
+  const error = new RangeError('Array buffer allocation failed');
+  error.stack = `${String(error)}\n    at new ArrayBuffer (<anonymous>)`;
+  throw error;
 }

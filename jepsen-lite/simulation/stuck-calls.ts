@@ -2,10 +2,12 @@
 import { TRANSIENT_CODES } from '../../src/client/link/errors.ts';
 import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
+import { wasRejected } from '../workloads/client-record.ts';
 import type { Violations } from './violations.ts';
 
-function isStuck({ type, error = '' }: Operation): boolean {
-  return type === 'info' || (type === 'fail' && TRANSIENT_CODES.has(error));
+function isStuck(operation: Operation): boolean {
+  if (wasRejected(operation)) return TRANSIENT_CODES.has(operation.error ?? '');
+  return operation.type === 'info';
 }
 
 /**

@@ -21,8 +21,6 @@ export class SimulatedTransport implements Transport, NetworkNode {
   #peers: ReadonlyMap<NodeId, string> = new Map();
   #handlers: TransportHandlers | undefined = undefined;
   #closed = false;
-  /** Whether the handshake names the node's release. Nodes of the first release do not send it. */
-  sendsRelease = true;
   /**
    * All nodes that it has connected to, even if the connection was replaced: each must notice when
    * this one ends.
@@ -49,10 +47,7 @@ export class SimulatedTransport implements Transport, NetworkNode {
 
   /** The identity that it sends to its peers; undefined before the start and after the end. */
   identity(listener?: NodeId): PeerIdentity | undefined {
-    const identity = this.handlers?.identity(listener);
-    if (this.sendsRelease || identity === undefined) return identity;
-    const { release: _, start: __, ...known } = identity;
-    return known;
+    return this.handlers?.identity(listener);
   }
 
   get closed(): boolean {

@@ -45,8 +45,11 @@ export const WITH_PROGRAMS: readonly string[] = ['holds', 'jobs'];
 /** These run only in their reserved turns. `commands` replaces the registry. */
 const ONLY_RESERVED = ['commands', ...WITH_PROGRAMS];
 
-/** `registry` checks all that the first does. The second would slow down every other workload. */
-const ONLY_BY_NAME = ['compare-and-swap', 'overload'];
+/**
+ * `registry` checks all that the first does. The second would slow down every other workload. Turns
+ * for the last two would change the runs of the seeds that are known to find planted bugs.
+ */
+const ONLY_BY_NAME = ['compare-and-swap', 'overload', 'lookups', 'lead'];
 
 /** A seed that is kept for some workloads, so that their situations occur at fixed intervals. */
 export interface ReservedTurn {

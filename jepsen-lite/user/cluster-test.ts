@@ -2,10 +2,12 @@
 import type { RawMachine } from '../../src/client/api/machines.ts';
 import type { HoldfastNode } from '../../src/index.ts';
 import { checkMachines, type Machines } from '../../src/server/lifecycle/machine-options.ts';
+import { collecting } from '../history/inner-calls.ts';
 import { whenActive } from '../workloads/machine-activation.ts';
 import type { Workload, WorkloadContext } from '../workloads/workload.ts';
 import { counting, OWN_WORKLOAD, stepsOfRun, type TestSteps } from './machine-workload.ts';
 import { hasRegistry } from './options.ts';
+import { recordRegistry } from './recorded-calls.ts';
 import { readPause } from '../workloads/pause-length.ts';
 
 /**
@@ -118,19 +120,24 @@ function clientOf(
       propose: (...given: Parameters<typeof propose>) => counting(propose(...given), count),
     });
   };
+  const { registry } = context;
+  recordRegistry(registry);
   return {
     client,
-    registry: context.registry,
+    registry,
     machine: (definition) => {
       // Pass an invalid definition on unchanged, so that the real client throws its helpful error.
       if (typeof definition?.callsOver !== 'function') return context.machine(definition);
       const { name } = definition;
-      return context.machine({ name, callsOver: (raw) => definition.callsOver(counted(raw)) });
+      return context.machine({
+        name,
+        callsOver: (raw) => definition.callsOver(counted(raw)),
+      });
     },
     random: () => context.random(),
     pause: (length) => context.pause(readPause(length)),
     stopped: () => context.stopped(),
-    invoke: (f, what, call, output) => context.invoke(f, what, call, output),
+    invoke: (f, what, call, output) => context.invoke(f, what, collecting(call), output),
     note: (f, what) => context.note(f, what),
   };
 }

@@ -1,15 +1,15 @@
 /**
  * A user's stores in a simulated cluster. A crash leaves what a killed process leaves: the node's
- * next process opens a copy of the directory as it was at that moment.
+ * next process opens a copy of the directory as it was at that moment. Data on a server cannot be
+ * copied, so there the next process opens the same data, once the last store has closed.
  */
 import { cpSync, mkdtempSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { destroyData } from '../../src/log-store/conformance/data-location.ts';
+import type { DataLocation } from '../../src/log-store/conformance/data-location.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import type { RealStores } from '../simulation/stores.ts';
-import { mustHave } from './options.ts';
-
-const STORE_METHODS = ['open', 'write', 'saveSnapshot', 'close'];
 
 export type CreateStore = (directory: string) => LogStore;
 
@@ -24,13 +24,16 @@ interface Node {
 
 export class CopiedStores implements RealStores, AsyncDisposable {
   readonly #create: CreateStore;
+  readonly #location: DataLocation;
   readonly #root: string;
   readonly #nodes = new Map<string, Node>();
-  readonly #closing: Promise<unknown>[] = [];
-  #directories = 0;
+  readonly #directories: string[] = [];
+  /** For each directory, settles once all stores that were abandoned in it have closed. */
+  readonly #closing = new Map<string, Promise<unknown>>();
 
-  constructor(create: CreateStore) {
+  constructor(create: CreateStore, location: DataLocation) {
     this.#create = create;
+    this.#location = location;
     this.#root = realpathSync(mkdtempSync(join(tmpdir(), 'holdfast-faults-')));
   }
 
@@ -38,18 +41,16 @@ export class CopiedStores implements RealStores, AsyncDisposable {
     const entry = this.#entryOf(node);
     this.#abandon(entry);
     const store = this.#create(entry.directory);
-    mustHave('create', store, STORE_METHODS);
-    const created = abandonable(store);
+    const created = abandonable(store, this.#closing.get(entry.directory));
     entry.store = created;
     return created.store;
   }
 
   crashed(node: string): void {
     const entry = this.#entryOf(node);
-    const copy = this.#newDirectory();
-    copyAsItIs(entry.directory, copy);
-    entry.directory = copy;
+    const next = this.#location === 'directory' ? this.#copyOf(entry.directory) : entry.directory;
     this.#abandon(entry);
+    entry.directory = next;
   }
 
   wiped(node: string): void {
@@ -60,7 +61,10 @@ export class CopiedStores implements RealStores, AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const entry of this.#nodes.values()) this.#abandon(entry);
-    await Promise.allSettled(this.#closing);
+    await Promise.all(this.#closing.values());
+    if (this.#location === 'elsewhere') {
+      for (const directory of this.#directories) await destroyData(this.#create, directory);
+    }
     rmSync(this.#root, { recursive: true, force: true });
   }
 
@@ -73,17 +77,24 @@ export class CopiedStores implements RealStores, AsyncDisposable {
   }
 
   #newDirectory(): string {
-    return mkdtempSync(join(this.#root, `${this.#directories++}-`));
+    const directory = mkdtempSync(join(this.#root, `${this.#directories.length}-`));
+    this.#directories.push(directory);
+    return directory;
   }
 
-  /**
-   * Closes a node's store in the background. It may still write, but to a directory that is no
-   * longer used.
-   */
+  #copyOf(directory: string): string {
+    const copy = this.#newDirectory();
+    copyAsItIs(directory, copy);
+    return copy;
+  }
+
+  /** Closes a node's store in the background. The next store in its directory waits for that. */
   #abandon(entry: Node): void {
-    const { store } = entry;
+    const { store, directory } = entry;
     entry.store = undefined;
-    if (store !== undefined) this.#closing.push(store.abandon());
+    if (store === undefined) return;
+    const earlier = this.#closing.get(directory);
+    this.#closing.set(directory, Promise.allSettled([earlier, store.abandon()]));
   }
 }
 
@@ -95,16 +106,23 @@ interface Abandonable {
 
 /**
  * Wraps a store so that `abandon` aborts its snapshot saves, which would otherwise wait for further
- * chunks forever.
+ * chunks forever. It opens only after `released`, when the earlier stores of its data have closed.
  */
-function abandonable(store: LogStore): Abandonable {
+function abandonable(store: LogStore, released: Promise<unknown> | undefined): Abandonable {
   const stops: ((why: Error) => void)[] = [];
   const stopped = new Promise<never>((_, reject) => stops.push(reject));
   stopped.catch(() => undefined);
   const saveSnapshot: LogStore['saveSnapshot'] = (meta, chunks) =>
     store.saveSnapshot(meta, untilStopped(chunks, stopped));
+  let opening: Promise<unknown> | undefined;
+  const open: LogStore['open'] = (options) => {
+    const opened = released?.then(() => store.open(options)) ?? store.open(options);
+    opening = opened.catch(() => undefined);
+    return opened;
+  };
   const proxy = new Proxy(store, {
     get(target, name): unknown {
+      if (name === 'open') return open;
       if (name === 'saveSnapshot') return saveSnapshot;
       const value: unknown = Reflect.get(target, name, target);
       return typeof value === 'function' ? (value.bind(target) as unknown) : value;
@@ -112,6 +130,7 @@ function abandonable(store: LogStore): Abandonable {
   });
   const abandon = async (): Promise<void> => {
     for (const stop of stops) stop(new Error('the process was killed'));
+    await opening;
     await store.close();
   };
   return { store: proxy, abandon };

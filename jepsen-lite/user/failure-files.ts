@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
 import { makeMissingDirectories } from '../../src/log-store/directory.ts';
+import { formatLine } from '../history/format.ts';
 import { writeReport } from '../report/report.ts';
 import { parseReplay, ReplayFileError, type ReplayFile } from '../simulation/replay-file.ts';
 import type { RunRecord } from '../simulation/run-record.ts';
@@ -36,6 +37,13 @@ export function saveReplay(replay: string, seed: number, { save }: FailureFiles)
   const folder = save ?? mkdtempSync(join(tmpdir(), 'jepsen-lite-'));
   const path = join(folder, `jepsen-lite-${seed}.json`);
   writeFileSync(path, replay);
+  return path;
+}
+
+/** Saves the history of a failing run in a temporary directory, and returns its path. */
+export function saveHistory({ seed, history }: RunRecord): string {
+  const path = join(mkdtempSync(join(tmpdir(), 'jepsen-lite-')), `jepsen-lite-${seed}.jsonl`);
+  writeFileSync(path, history.map((operation) => `${formatLine(operation)}\n`).join(''));
   return path;
 }
 

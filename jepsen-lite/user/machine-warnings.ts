@@ -3,6 +3,7 @@
  * the runs never executed. It is named beside the result, and does not prevent a pass.
  */
 import { byteStringToUtf8, messageOf, oneLine } from '../../src/base/index.ts';
+import { isResumable, type StateMachine } from '../../src/node/index.ts';
 import type { Caller } from '../../src/registry/index.ts';
 import type { Use } from '../explain/ambient/watched-call.ts';
 import type { HostedObserver } from '../explain/hosted-log.ts';
@@ -12,6 +13,8 @@ const MAX_NAMED = 5;
 const MAX_ERROR_CHARS = 200;
 /** Matches stack frames of Holdfast itself, which do not help to locate the user's bug. */
 const OWN_FRAME = /[/\\](src[/\\](machine|machine-state|registry)|bundle)[/\\]/;
+export const NO_RESUME =
+  'not tested: appliedIndex, and a state that outlasts a restart. Each start gets a new machine';
 
 export class MachineWarnings {
   readonly #harmless: readonly string[];
@@ -25,6 +28,7 @@ export class MachineWarnings {
   /** For each machine, the newest version with a migration, and the newest that a run reached. */
   readonly #migrations = new Map<string, number>();
   readonly #migrated = new Map<string, number>();
+  #hasAppliedIndex = false;
 
   constructor(harmless: readonly string[] = []) {
     this.#harmless = harmless;
@@ -67,6 +71,11 @@ export class MachineWarnings {
     this.#errors.set(machine + site, `apply of machine ${machine} threw, likely by a bug: ${text}`);
   }
 
+  /** Takes a machine in place of the registry. */
+  started(machine: StateMachine): void {
+    this.#hasAppliedIndex ||= isResumable(machine);
+  }
+
   used(uses: readonly Use[]): void {
     for (const { kind, name, text } of uses) {
       if (kind !== 'runtime' || this.#harmless.includes(name)) continue;
@@ -77,6 +86,7 @@ export class MachineWarnings {
   get lines(): readonly string[] {
     const unfired = [...this.#setTimers].filter((timer) => !this.#firedTimers.has(timer));
     const kinds = [
+      this.#hasAppliedIndex ? [NO_RESUME] : [],
       [...this.#errors.values()],
       [...this.#runtimeUses],
       unfired.map((timer) => `no run fired ${timer}, so its command is not tested`),

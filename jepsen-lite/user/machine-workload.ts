@@ -1,9 +1,11 @@
 /** A user's clients and checks, as a workload. */
 import { HoldfastError } from '../../src/base/index.ts';
 import type { CheckOptions, Checker, Verdict } from '../checkers/verdict.ts';
+import { collecting } from '../history/inner-calls.ts';
 import type { Operation } from '../history/operation.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { machineClient, type MachineClient, type MachineContext } from './machine-client.ts';
+import { recordCalls } from './recorded-calls.ts';
 
 /** The name of a user's own workload, in records and files. */
 export const OWN_WORKLOAD = 'yours';
@@ -108,7 +110,15 @@ export class MachineWorkload implements Workload {
 
   #clientOf(context: MachineContext, number: number): MachineClient {
     const client = machineClient(context, number, this.#parts.timeoutMs);
-    return { ...client, propose: (command) => counting(client.propose(command), this) };
+    const calls = recordCalls<Pick<MachineClient, 'propose' | 'query'>>({
+      propose: (command) => counting(client.propose(command), this),
+      query: client.query,
+    });
+    return {
+      ...client,
+      ...calls,
+      invoke: (f, what, call, output) => client.invoke(f, what, collecting(call), output),
+    };
   }
 }
 

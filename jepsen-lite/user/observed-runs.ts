@@ -74,6 +74,7 @@ class Upgrade<Code> {
 export async function runInPlace(
   test: MachineTest,
   simulation: SimulationOptions,
+  warnings: MachineWarnings,
 ): Promise<ObservedRun> {
   const upgrade = new Upgrade<MachineCode>(test, simulation);
   const mistakes = new Mistakes();
@@ -83,6 +84,7 @@ export async function runInPlace(
   const application = (id?: string): Application => {
     const machine = upgrade.start(id).stateMachine();
     seen.started(id, machine);
+    warnings.started(machine);
     return watched(machine, mistakes, snapshots, (index, result) => {
       if (id !== undefined) seen.onResult(id, index, result);
     });

@@ -92,6 +92,25 @@ const storeOptions = optionsSchema({
   ...choice,
 });
 
+const MODULE = "the URL of a file, such as new URL('my-module.js', import.meta.url)";
+const isFileUrl = (value: unknown): boolean => value instanceof URL && value.protocol === 'file:';
+const isStore = (value: unknown): boolean => typeof value === 'string' || isFileUrl(value);
+
+const realOptions = optionsSchema({
+  machine: z.custom(isFileUrl, MODULE).optional(),
+  store: z.custom(isStore, `the name of a store, or ${MODULE}`).optional(),
+  seeds: choice.seeds,
+  time: choice.time,
+  nodes: choice.nodes,
+  clients: choice.clients,
+  report: choice.report,
+});
+
+/** @throws HoldfastError `invalid-argument` */
+export function checkRealOptions(options: unknown): void {
+  checkOptions('runReal', realOptions, options);
+}
+
 /** @throws HoldfastError `invalid-argument` */
 export function checkMachineOptions(options: unknown): void {
   checkOptions('simulate', hasRegistry(options) ? clusterOptions : machineOptions, options);

@@ -51,9 +51,12 @@ export interface RunFailure {
   readonly seed: number;
   readonly violation: Violation;
   readonly record: RunRecord;
-  /** Everything that determines the run, as text. Pass it as `replay` to repeat the run. */
+  /**
+   * Everything that determines the run, as text. Pass it as `replay` to repeat the run. From
+   * `runReal`, it is the command line of a similar run.
+   */
   readonly replay: string;
-  /** The file with that text, which `replay` accepts too. */
+  /** The file with that text, which `replay` accepts too. From `runReal`, it has the history. */
   readonly path: string;
 }
 

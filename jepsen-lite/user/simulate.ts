@@ -140,7 +140,7 @@ class MachineRuns {
     const test = this.#test;
     const { result, evidence } = await (isClusterTest(test)
       ? runBeside(test, simulation, this.warnings)
-      : runInPlace(test, simulation));
+      : runInPlace(test, simulation, this.warnings));
     if (evidence === undefined) return result;
     let { violation } = result.record;
     // Replay the commands only after a complete run, not after one that shrinking has cut short.

@@ -1,6 +1,6 @@
 /**
- * Finds state machines whose snapshots change while they are read. A node reads the first chunk at
- * once and applies more commands before it reads the others.
+ * Finds state machines whose snapshots change while they are read. A node awaits the first chunk,
+ * and applies more commands while it reads the others.
  */
 import { createHash } from 'node:crypto';
 import { messageOf } from '../../src/base/index.ts';
@@ -91,8 +91,9 @@ class Rerun {
   async #hash(meanwhile?: () => void): Promise<string> {
     const hash = createHash('sha1');
     const chunks = beginSnapshot(this.#machine, { version: knownVersion(this.#machine) });
-    for (;;) {
+    for (let isFirst = true; ; isFirst = false) {
       const next = chunks.next();
+      if (isFirst) await next;
       meanwhile?.();
       const { done, value } = await next;
       if (done === true) return hash.digest('hex');

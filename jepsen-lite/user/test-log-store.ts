@@ -1,12 +1,14 @@
 /** Tests a user's log store in simulated clusters. */
 import { join, parse } from 'node:path';
+import { locateData, type DataLocation } from '../../src/log-store/conformance/data-location.ts';
+import { reportNotTested } from '../../src/log-store/conformance/not-tested.ts';
 import { drawConfiguration } from '../simulation/configuration.ts';
 import { RandomSource, randomFor } from '../simulation/random.ts';
 import { workloads } from '../workloads/index.ts';
 import { runSimulation } from '../simulation/run.ts';
 import { parseSeeds } from '../simulation/seeds.ts';
 import { CopiedStores, type CreateStore } from './copied-stores.ts';
-import { checkStoreOptions } from './options.ts';
+import { checkStoreOptions, mustHave } from './options.ts';
 import { runSeeds, type RunChoice, type RunOne } from './run-seeds.ts';
 
 export interface LogStoreUnderFaultsOptions extends RunChoice {
@@ -15,7 +17,8 @@ export interface LogStoreUnderFaultsOptions extends RunChoice {
   /**
    * Returns a store that keeps all its data in this directory, which exists and belongs to the
    * store. It must not open the store. After a crash it is called with a copy of the directory, as
-   * the killed process left it.
+   * the killed process left it. A store on a server derives the name of its table from the
+   * directory, and is called with the same one again.
    */
   readonly create: CreateStore;
   /** How long faults occur, in simulated time; 5 s by default. */
@@ -27,10 +30,14 @@ export interface LogStoreUnderFaultsOptions extends RunChoice {
   readonly workload?: string;
 }
 
+const STORE_METHODS = ['open', 'write', 'saveSnapshot', 'close'];
 const DEFAULT_SEEDS = '1..10';
 const DEFAULT_TIME = '5s';
 /** The smallest factor for the clients' pauses, since their writes take real time. */
 const LEAST_PACE = 5;
+const NO_KILLS =
+  'a kill that gives the store no time to close, because it keeps its data outside the ' +
+  'directory given to it. `testLogStore` of holdfast/conformance tests that';
 
 /**
  * Registers a test for each seed. Each runs real nodes on your stores and on virtual time, under
@@ -54,13 +61,22 @@ const LEAST_PACE = 5;
  */
 export function testLogStoreUnderFaults(options: LogStoreUnderFaultsOptions): void {
   checkStoreOptions(options);
-  const { test, create, workload } = options;
-  const run: RunOne = (simulation) => runOnStores(create, simulation);
+  const { test, create: createGiven, workload } = options;
+  const create: CreateStore = (directory) => {
+    const store = createGiven(directory);
+    mustHave('create', store, STORE_METHODS);
+    return store;
+  };
+  let located: Promise<DataLocation> | undefined;
   const register = (name: string, choice: RunChoice): void => {
-    test(`a cluster on this store under faults, ${name}`, async () => {
+    // A rest parameter keeps the arity at 0: Jest and Mocha treat a first parameter as a callback.
+    test(`a cluster on this store under faults, ${name}`, async (...[context]: unknown[]) => {
+      const location = await (located ??= locateData(create));
+      const run: RunOne = (simulation) => runOnStores(create, location, simulation);
       const caller = { name: 'testLogStoreUnderFaults', workload } as const;
       const { passed, summary } = await runSeeds(run, { time: DEFAULT_TIME, ...choice }, caller);
       if (!passed) throw new Error(summary);
+      if (location === 'elsewhere') reportNotTested(context, NO_KILLS);
     });
   };
   if (options.replay !== undefined) {
@@ -90,9 +106,10 @@ function workloadOf(seed: number): string {
 
 async function runOnStores(
   create: CreateStore,
+  location: DataLocation,
   simulation: Parameters<RunOne>[0],
 ): ReturnType<RunOne> {
-  const stores = new CopiedStores(create);
+  const stores = new CopiedStores(create, location);
   const { seed, overrides } = simulation;
   const workload = overrides?.workload ?? workloadOf(seed);
   const drawn = simulation.configuration ?? drawConfiguration(seed, { ...overrides, workload });

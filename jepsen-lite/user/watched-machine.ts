@@ -118,6 +118,7 @@ export function watched(
       },
       restore: (chunks, context) => machine.restore(chunks, context),
     },
+    mayAwaitSnapshot: true,
     hash: () => snapshotHash(machine),
   };
 }

@@ -1,5 +1,6 @@
 /** Records the calls of one client, in simulations and in runs on real processes. */
 import { HoldfastError } from '../../src/base/index.ts';
+import { keepInnerCalls, mayHaveEffect } from '../history/inner-calls.ts';
 import type { Operation, OperationType } from '../history/operation.ts';
 import { ProcessNumbers } from '../history/process-numbers.ts';
 import type { OperationResult, Invocation } from './workload.ts';
@@ -47,6 +48,13 @@ const outcomeOfError: FailureOf = (error) => {
   return { type: error.outcome === 'unknown' ? 'info' : 'fail', error: error.code };
 };
 
+const rejectedLate = new WeakSet<Operation>();
+
+/** Whether the cluster rejected the operation, or its last call after others had an effect. */
+export function wasRejected(operation: Operation): boolean {
+  return operation.type === 'fail' || rejectedLate.has(operation);
+}
+
 export class ClientRecord {
   readonly #recorder: OperationRecorder;
   readonly #node: string;
@@ -72,7 +80,7 @@ export class ClientRecord {
     const process = this.#processes.begin();
     const begun = { process, f, ...what, call: recorder.nowNs(), node: this.#node };
     const open: Operation = { ...begun, return: null, type: 'info', output: null };
-    const end = recorder.begin(open);
+    const end = recorder.begin(keepInnerCalls(open, call));
     try {
       const result = await call();
       const response = output?.(result) ?? { output: null };
@@ -82,10 +90,13 @@ export class ClientRecord {
     } catch (thrown) {
       const failure = this.#failureOf(thrown);
       if (failure === undefined) throw thrown;
-      const { type, error } = failure;
-      end({ ...open, return: type === 'info' ? null : recorder.nowNs(), type, error });
+      const type = mayHaveEffect(call) ? 'info' : failure.type;
+      const returned = type === 'info' ? null : recorder.nowNs();
+      const ended = { ...open, return: returned, type, error: failure.error };
+      if (failure.type === 'fail' && type === 'info') rejectedLate.add(ended);
+      end(keepInnerCalls(ended, call));
       this.#processes.end(process, type !== 'info');
-      if (type === 'info') recorder.onUnknown();
+      if (failure.type === 'info') recorder.onUnknown();
       return undefined;
     }
   }

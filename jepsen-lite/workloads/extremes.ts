@@ -60,7 +60,7 @@ async function closeAccess({ registry: { access } }: WorkloadContext): Promise<v
   await access.addRole('guests');
   await access.grant('guests', { kind: 'machines', prefix: '', to: 'write' });
   await access.grant('guests', 'admin');
-  await access.close({ guestRoles: ['guests'] });
+  await access.enableAuth({ guestRoles: ['guests'] });
 }
 
 async function overdo(context: RecordingContext): Promise<void> {

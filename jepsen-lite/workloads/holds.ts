@@ -13,6 +13,7 @@ import { readOwnWrites } from './holds/local-reads.ts';
 import { STUCK_MS, type ProgramContext } from './holds/programs.ts';
 import { RunningProgram } from './holds/running-program.ts';
 import { competeCalmly, keepRunningSections } from './holds/sections.ts';
+import { keepTakingTurns } from './holds/turns.ts';
 import { writeUnawaited } from './holds/unawaited-writes.ts';
 import { pick } from './random-choice.ts';
 import type { CreateWorkload } from './workload.ts';
@@ -83,6 +84,7 @@ async function live(running: RunningProgram): Promise<void> {
   running.spawn(() => writeUnawaited(running));
   running.spawn(() => readOwnWrites(running));
   running.spawn(() => keepRunningSections(running));
+  running.spawn(() => keepTakingTurns(running));
   let leftMs = context.random() * MAX_LIFE_MS;
   for (; leftMs > 0 && running.isWorking && !context.stopped(); leftMs -= POLL_MS) {
     await context.pause(POLL_MS);

@@ -5,12 +5,14 @@ import { commandsWorkload } from './commands.ts';
 import { compareAndSwapWorkload } from './compare-and-swap.ts';
 import { electionWorkload } from './election.ts';
 import { extremesWorkload } from './extremes.ts';
+import { leadWorkload } from './lead.ts';
 import { levelsWorkload } from './levels.ts';
 import { etcdLockWorkload } from './etcd-lock.ts';
 import { etcdWatchWorkload } from './etcd-watch.ts';
 import { holdsWorkload } from './holds.ts';
 import { jobsWorkload } from './jobs.ts';
 import { lockWorkload, unfencedLockWorkload } from './lock.ts';
+import { lookupsWorkload } from './lookups.ts';
 import { machineBankWorkload } from './machine-bank.ts';
 import { machineCountersWorkload } from './machine-counters.ts';
 import { machineJobsWorkload } from './machine-jobs.ts';
@@ -75,4 +77,6 @@ export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   'write-paths': writePathsWorkload,
   'machine-paths': machinePathsWorkload,
   overload: overloadWorkload,
+  lookups: lookupsWorkload,
+  lead: leadWorkload,
 };

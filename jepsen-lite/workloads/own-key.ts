@@ -5,10 +5,11 @@
 import { unreachable } from '../../src/base/index.ts';
 import type { RegistryRecord } from '../../src/client/index.ts';
 
-type Shown = Pick<
-  RegistryRecord,
-  'createRevision' | 'modRevision' | 'version' | 'session' | 'expiresAt' | 'time'
-> & { readonly value: string };
+type Shown = Pick<RegistryRecord, 'createRevision' | 'modRevision' | 'version' | 'session'> & {
+  readonly value: string;
+  readonly expiresAt: number | undefined;
+  readonly time: number;
+};
 
 /** What a write does to a key. */
 export type Change =
@@ -30,7 +31,8 @@ export type Change =
   | { readonly type: 'persist' };
 
 function shownOf(record: RegistryRecord): Shown {
-  const { createRevision, modRevision, version, session, expiresAt, time } = record;
+  const { createRevision, modRevision, version, session } = record;
+  const { untilClusterTime: expiresAt, clusterTime: time } = record;
   return { value: record.text(), createRevision, modRevision, version, session, expiresAt, time };
 }
 
@@ -46,7 +48,7 @@ type Content = Pick<Shown, 'value' | 'session' | 'expiresAt'>;
 function contentAfter(
   change: Change,
   last: Shown | undefined,
-  { time, session }: RegistryRecord,
+  { clusterTime: time, session }: RegistryRecord,
 ): Content {
   const { value = '0', expiresAt, session: owner } = last ?? {};
   const endOf = (ttlMs: number | undefined, isKept = false): number | undefined => {
@@ -95,7 +97,7 @@ export class OwnKey {
 
   /** Checks the record that a write returned against the expected content, and remembers it. */
   wrote(record: RegistryRecord, change: Change): void {
-    const { time, modRevision, version } = record;
+    const { clusterTime: time, modRevision, version } = record;
     // An ephemeral key may have ended with its session at any time.
     const isGone = this.#isDueAt(time) || (this.#now?.session !== undefined && version === 1);
     const last = isGone ? undefined : this.#now;

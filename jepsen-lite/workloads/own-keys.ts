@@ -206,7 +206,7 @@ class Owner {
   #wrote(at: number, record: RegistryRecord, change: Change): void {
     this.#keys[at]!.wrote(record, change);
     this.#hasKeptTtl ||= change.type === 'put' && change.keepTtl === true;
-    this.#time = Math.max(this.#time, record.time);
+    this.#time = Math.max(this.#time, record.clusterTime);
   }
 
   #isKnown<T>(done: Outcome<T>, ...changed: number[]): done is { readonly result: T } {

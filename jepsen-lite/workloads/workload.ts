@@ -51,6 +51,7 @@ export interface WorkloadContext {
   /**
    * Records `call` as one operation. Resolves to its result, or to undefined if it failed with a
    * `HoldfastError`. The outcome `not-applied` is recorded as `fail`, and `unknown` as `info`.
+   * If `call` makes several calls, it is `fail` only if none of its writes may have had an effect.
    * After an `info`, the client continues under another process number, since that call may still
    * take effect. All other errors are rethrown.
    * @param output converts the result for the history; without it, the history has no output

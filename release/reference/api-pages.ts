@@ -174,7 +174,7 @@ function overview(pages: readonly EntryPage[], places: Places): string {
 
 /** The first sentence, unless the comment begins with a list. */
 function summaryOf({ comment }: Declared): string {
-  const [prose = ''] = proseOf(comment.replace(/^@deprecated /, '')).split(/^- |\n\n|^```/m);
+  const [prose = ''] = proseOf(comment).split(/^- |\n\n|^```/m);
   return /^[\s\S]*?\.(?=\s|$)/.exec(prose)?.[0] ?? prose.trim().replace(/:$/, '.');
 }
 
@@ -237,9 +237,6 @@ function markdownOf(comment: string): string {
         break;
       case 'throws':
         parts.push(`Throws ${text}`);
-        break;
-      case 'deprecated':
-        parts.unshift(`**Deprecated.** ${text}`);
         break;
       case 'param':
         parts.push(text.replace(/^(\w+) /, '`$1`: '));

@@ -11,10 +11,8 @@ export const FIRST_NAMES: readonly (readonly [call: string, declared: string, us
   ['registry.put(key, value)', 'Registry', 'Writes a key.'],
   ['registry.get(key)', 'Registry', 'Reads the record of a key.'],
   ['record.text()', 'RegistryRecord', 'Returns its value as text.'],
-  ['registry.openSession()', 'Registry', 'Opens a session, which owns locks.'],
-  ['registry.lock(name, { session })', 'Registry', 'Acquires a lock for that session.'],
-  ['lock.unlock()', 'Lock', 'Releases that lock.'],
-  ['session.close()', 'Session', 'Ends the session, and releases all its locks.'],
+  ['registry.lock(name)', 'Registry', 'Acquires a lock, for one caller at a time.'],
+  ['registry.unlock(name)', 'Registry', 'Releases that lock.'],
   ['registry.persist(key)', 'Registry', 'Removes the TTL of a key.'],
   ['registry.withLock(name, body)', 'Registry', 'Runs a function, and excludes all other callers.'],
   ['new FileLogStore({ path })', 'FileLogStore', "Keeps a node's data in plain files."],
@@ -34,8 +32,10 @@ export const FIRST_NAMES: readonly (readonly [call: string, declared: string, us
  */
 const TASKS: Readonly<Record<string, RegExp>> = {
   'Run and test a service': /embed\/(service|testing)/,
-  'Start and stop a node':
-    /embed\/(holdfast|embedded|registry|http|replica|shutdown|thread)|replica-status|time\/env/,
+  'Start and stop a node': new RegExp(
+    'embed/(holdfast|embedded|registry|handle|setup/(options|discovery|http|storage)|shutdown)' +
+      '|replica-status|time/env',
+  ),
   'Connect to a cluster': /^src\/client\/(api\/)?connect|join-token|client-hello/,
   'Read and write keys':
     /api\/(registry|keys|common|typed-registry)|client\/values|standard-schema|consistency/,
@@ -49,7 +49,8 @@ const TASKS: Readonly<Record<string, RegExp>> = {
   'Handle errors': /base\/error/,
   'Write a state machine': /^src\/.*(machine|timer-record|leader-side)/,
   'Manage users and permissions': /api\/access|rights-types/,
-  'Set limits and certificates': /limits|runtime\/settings|server-options|renewable-tls|exposure/,
+  'Set limits and certificates':
+    /limits|runtime\/settings|server-options|renewable-tls|setup\/ports/,
   Monitor: /^src\/(metrics|node|protocol\/requests|client\/link|base\/log-level)/,
   'Back up and restore': /^src\/.*(backup|restore)|^adapters\/s3/,
   'Compare the states of nodes': /api\/(verify|hash-trees)|tree-types|state-entries/,
@@ -57,12 +58,10 @@ const TASKS: Readonly<Record<string, RegExp>> = {
   'Write a log store': /^src\/(log-store|raft)\//,
   'Test with faults': /^jepsen-lite\//,
 };
-const DEPRECATED = 'Deprecated names';
 
-export const TASK_TITLES: readonly string[] = [...Object.keys(TASKS), DEPRECATED];
+export const TASK_TITLES: readonly string[] = Object.keys(TASKS);
 
-export function taskOf({ name, path, comment }: Declared): string {
-  if (/^@deprecated/m.test(comment)) return DEPRECATED;
+export function taskOf({ name, path }: Declared): string {
   const title = Object.entries(TASKS).find(([, paths]) => paths.test(path))?.[0];
   if (title === undefined) throw new Error(`${name} of ${path} has no task in api-tasks.ts`);
   return title;

@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import {
   isClassDeclaration,
-  isExpressionWithTypeArguments,
   isFunctionDeclaration,
+  isHeritageClause,
   isIdentifier,
   isIndexedAccessTypeNode,
   isInterfaceDeclaration,
@@ -17,11 +17,14 @@ import {
   isVariableDeclaration,
   type InterfaceDeclaration,
   type Node,
-} from 'typescript/unstable/ast';
-import { SymbolFlags, type Checker, type Project, type Symbol } from 'typescript/unstable/sync';
-
-/** TypeScript's flag to write long types in full. */
-const NO_TRUNCATION = 1;
+} from 'typescript/ast';
+import {
+  SymbolFlags,
+  TypeFormatFlags,
+  type Checker,
+  type Project,
+  type Symbol,
+} from 'typescript/sync';
 
 export type Kind = 'class' | 'function' | 'value' | 'type';
 
@@ -126,8 +129,7 @@ export class DeclarationReader {
   }
 
   #isReplaced(node: Node): boolean {
-    const isBase =
-      isExpressionWithTypeArguments(node) && isInterfaceDeclaration(node.parent.parent);
+    const isBase = isHeritageClause(node.parent) && isInterfaceDeclaration(node.parent.parent);
     return (isBase || isIndexedAccessTypeNode(node)) && this.#isHidden(node);
   }
 
@@ -154,7 +156,7 @@ export class DeclarationReader {
     const type = this.#checker.getTypeAtLocation(node);
     return type === undefined
       ? node.getText()
-      : this.#checker.typeToString(type, undefined, NO_TRUNCATION);
+      : this.#checker.typeToString(type, undefined, TypeFormatFlags.NoTruncation);
   }
 
   /** Copies members from base types that are not exported into the interface itself. */

@@ -2,8 +2,8 @@
  * Lists the names that programs reach through an export: options, methods, fields of results, and
  * the choices of a string. It follows types, so moving a member to a base type changes nothing.
  */
-import { SignatureKind, SymbolFlags } from 'typescript/unstable/sync';
-import type { Checker, Symbol, Type } from 'typescript/unstable/sync';
+import { SignatureKind, SymbolFlags } from 'typescript/sync';
+import type { Checker, Symbol, Type } from 'typescript/sync';
 
 /** Private fields, the prototypes of classes, and the brands of types such as `Revision`. */
 const UNLISTED = /#|^prototype$|^__@brand@/;
@@ -27,14 +27,14 @@ export class MemberReader {
     if (flags & SymbolFlags.Type)
       paths.push(...this.#within(this.#checker.getDeclaredTypeOfSymbol(symbol)));
     if (flags & SymbolFlags.Value)
-      paths.push(...this.#within(this.#checker.getTypeOfSymbol(symbol)!));
+      paths.push(...this.#within(this.#checker.getTypeOfSymbol(symbol)));
     return paths.map((path) => name + path);
   }
 
   /** Like `#within`, but stops at a type that has a list of its own. */
   #below(type: Type | undefined): string[] {
     if (type === undefined || this.#open.has(type.id)) return [];
-    const present = type.isUnionType() ? this.#checker.getNonNullableType(type)! : type;
+    const present = type.isUnionType() ? this.#checker.getNonNullableType(type) : type;
     const isExported = [type.getAliasSymbol(), present.getAliasSymbol(), present.getSymbol()].some(
       (symbol) => symbol !== undefined && this.#exported.has(symbol.id),
     );

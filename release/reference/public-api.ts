@@ -1,11 +1,10 @@
 /**
- * Reads the public API from the declarations that the package ships. TypeScript 7 offers its
- * compiler only under `typescript/unstable`; only this file, `declarations.ts` and `members.ts`
- * use it.
+ * Reads the public API from the declarations that the package ships. Only this file,
+ * `declarations.ts` and `members.ts` use the compiler's API.
  */
 import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { API, type Project } from 'typescript/unstable/sync';
+import { API, ModuleKind, type Project } from 'typescript/sync';
 import { PACKAGE_ENTRIES } from '../../src/system/package-entries.ts';
 import {
   commentText,
@@ -76,8 +75,10 @@ function withProject<T>(read: (project: Project, files: readonly EntryFile[]) =>
   );
   const api = new API({ cwd: resolve('.') });
   try {
-    const openFiles = files.map(({ types }) => types);
-    const [project] = api.updateSnapshot({ openFiles }).getProjects();
+    const rootFiles = files.map(({ types }) => types);
+    const compilerOptions = { module: ModuleKind.NodeNext, strict: true, types: ['node'] };
+    const createPrograms = [{ rootFiles, compilerOptions }];
+    const [project] = api.createSnapshot({ createPrograms }).getProjects();
     if (project === undefined) throw new Error('TypeScript opened no project');
     return read(project, files);
   } finally {

@@ -41,7 +41,7 @@ function commandLines(command: Command): string[] {
     ...command.registeredArguments.map((one) =>
       one.required ? `<${one.name()}>` : `[${one.name()}]`,
     ),
-    ...command.options.map(({ flags }) => flags),
+    ...command.options.filter(({ hidden }) => !hidden).map(({ flags }) => flags),
     ...command.commands.flatMap(commandLines),
   ];
   return [command.name(), ...parts.map((part) => `${command.name()} ${part}`)];

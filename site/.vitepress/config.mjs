@@ -4,8 +4,7 @@ import { SUMMARY } from '../llms.mjs';
 import { BASE, OUTPUT, STAGE } from '../paths.mjs';
 
 /** Long lists of rules and changes, which would match nearly every search. */
-const NOT_SEARCHED =
-  /^(SPEC|CHANGELOG|LICENSE|examples\/|docs\/(index|internals\/rules|releases\/\d))/;
+const NOT_SEARCHED = /^(SPEC|CHANGELOG|LICENSE|examples\/|docs\/(index|internals\/rules))/;
 
 const search = {
   detailedView: true,

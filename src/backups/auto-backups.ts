@@ -1,16 +1,18 @@
 /** The automatic backups of one process. They outlive the nodes that it starts and stops. */
-import { ageText, type BackupStatus, type HoldfastError } from '../base/index.ts';
+import { ageText, lineageOf, type BackupStatus, type HoldfastError } from '../base/index.ts';
 import type { LogStore } from '../log-store/index.ts';
 import type { Environment, NodeId } from '../node/index.ts';
 import type { RegistryStateMachine } from '../registry/index.ts';
-import type { GatedHost, GateView, LogPosition } from '../replica/index.ts';
+import type { GatedHost, GateView, GateWait, LogPosition } from '../replica/index.ts';
 import type { ReplicaBackups, StoredState, Verdict } from '../replica/index.ts';
-import { contextOf, dateOf, sleep, type BackupContext, type BackupSettings } from './context.ts';
-import { isPreviewBeside, type WaitReason } from './gate.ts';
-import { Gatekeeper, type Outcome } from './gatekeeper.ts';
+import { contextOf, dateOf, sleep, within } from './context.ts';
+import type { BackupContext, BackupSettings } from './context.ts';
+import { isPreviewBeside, lacksConsent, type WaitReason } from './gate.ts';
+import { FAILED_MS, Gatekeeper, type Outcome } from './gatekeeper.ts';
+import { HEARTBEAT_MS } from './heartbeat.ts';
 import { outsiderError, unusableError, waitText } from './messages.ts';
 import { Problems } from './problems.ts';
-import { isOtherEnvironment } from './record.ts';
+import { isOtherEnvironment, type OwnerRecord } from './record.ts';
 import { Restorer } from './restorer.ts';
 import { logOf, Saver, type BackupSource } from './saver.ts';
 import {
@@ -22,6 +24,7 @@ import {
   isSavedFinally,
   lastOwner,
   recordOf,
+  newestOwner,
 } from './standing.ts';
 import type { BackupStorage } from './storage.ts';
 import { Tenure } from './tenure.ts';
@@ -29,6 +32,7 @@ import { uploadYielded } from './upload.ts';
 import { Urgency } from './urgency.ts';
 
 const CHECK_MS = 500;
+const AWAY_MS = 2 * HEARTBEAT_MS;
 const RETRY_MS = { look: 1_000, last: 250, yielded: 2_000 };
 
 /** Only `open` lets a leader accept writes. `gated` waits for the gate, `closing` for the stop. */
@@ -102,6 +106,40 @@ export class AutoBackups implements ReplicaBackups {
     return (this.#gate.watch.last?.backups.length ?? 0) > 0;
   }
 
+  /** What the last look at the storage has shown. `clusterId` is undefined without a backup. */
+  get recorded(): {
+    address: string;
+    clusterId: string | undefined;
+    last: OwnerRecord | undefined;
+  } {
+    const look = this.#gate.watch.last;
+    return {
+      address: this.#context.storage.address,
+      clusterId: this.hasBackup ? (newestOwner(look!)?.clusterId ?? '') : undefined,
+      last: look?.records[0],
+    };
+  }
+
+  /**
+   * Waits for the first look, unless the storage is away.
+   * @throws HoldfastError `configuration-mismatch` for a restored log that lacks consent
+   */
+  async checkRestored(log: LogPosition): Promise<void> {
+    if (lineageOf(log.clusterId).ancestors.length === 0) return;
+    const { storage, adopts, environment, closed } = this.#context;
+    const askedAtMs = environment.now();
+    await within([closed], (signal) => {
+      const untilAway = async (): Promise<void> => {
+        do await sleep(this.#context, CHECK_MS, signal);
+        while (environment.now() - Math.max(askedAtMs, storage.respondedAtMs) < FAILED_MS);
+      };
+      return Promise.race([this.checked, untilAway()]);
+    });
+    const look = this.#gate.watch.last;
+    if (look === undefined || !lacksConsent(look, log, adopts)) return;
+    throw outsiderError(storage.address, 'restored', look);
+  }
+
   get owner(): ReplicaBackups['owner'] {
     const top = this.#gate.watch.last?.records[0];
     if (top?.storage !== this.#context.storage.address) return undefined;
@@ -119,7 +157,18 @@ export class AutoBackups implements ReplicaBackups {
   }
 
   get isAdmitted(): boolean {
-    return this.#seal !== 'gated';
+    if (this.#seal !== 'open') return this.#seal === 'closing';
+    return this.#source?.node.autopilot?.seal !== 'closed';
+  }
+
+  /** Whether the storage has been failing for longer than a stop would wait for it. */
+  get isAway(): boolean {
+    const { environment, storage } = this.#context;
+    return this.#problems.first !== '' && environment.now() - storage.respondedAtMs > AWAY_MS;
+  }
+
+  get needsRevert(): boolean {
+    return this.#leading?.tenure.waitsFor === 'revert';
   }
 
   admit(isAdmitted: boolean): void {
@@ -139,10 +188,9 @@ export class AutoBackups implements ReplicaBackups {
     if (isSealed || this.#seal === 'closing') this.#enter(isSealed ? 'closing' : 'gated');
   }
 
-  /** @param onWait `isOwned`: it waits for a service, which may have data beyond the backups */
   async pass(
     view: () => GateView,
-    onWait: (reason: string, isOwned: boolean) => void,
+    onWait: (wait: GateWait) => void,
     signal: AbortSignal,
   ): Promise<Verdict> {
     const { address } = this.#context.storage;
@@ -150,14 +198,16 @@ export class AutoBackups implements ReplicaBackups {
       const error = view().log === undefined ? unusableError(address, cause) : undefined;
       if (error !== undefined) throw error;
       const { watch } = this.#gate;
-      const isOwned = reason === 'owner' && lastOwner(watch.last!) !== 'command';
-      onWait(waitText(address, reason, watch, cause), isOwned);
+      const needs = reason === 'init' || reason === 'revert' ? reason : undefined;
+      const hasOwner = reason === 'owner' || reason === 'revert';
+      const isOwned = hasOwner && lastOwner(watch.last!) !== 'command';
+      onWait({ text: waitText(address, reason, watch, cause), needs, isOwned });
     };
     const outcome = await this.#gate.pass({ view, waits }, signal);
     const { decision, look } = outcome;
     if (decision.type !== 'resume') this.admit(false);
     const [top] = look?.records ?? [];
-    const hasWon = decision.type === 'begin' || decision.type === 'continue';
+    const hasWon = decision.type === 'begin';
     // The claim must last while the data are loaded.
     if (top !== undefined && (hasWon || (decision.type === 'resume' && view().node === 'sealed'))) {
       this.#gate.hold(look!, top.clusterId, this.#closed.signal);
@@ -172,10 +222,6 @@ export class AutoBackups implements ReplicaBackups {
 
   newerThan(own: LogPosition | undefined): ReturnType<ReplicaBackups['newerThan']> {
     return this.#restorer.newerThan(own);
-  }
-
-  get goneMs(): number {
-    return this.#gate.goneMs;
   }
 
   /** Waits for the storage, and resolves to whether it has all writes of a stopped log. */
@@ -249,6 +295,7 @@ export class AutoBackups implements ReplicaBackups {
     const admit = (): void => {
       this.#gate.spendClaim();
       this.admit(true);
+      source.node.autopilot?.setSeal('open');
     };
     const dismiss = (outcome: Outcome): void => {
       this.admit(false);
@@ -270,7 +317,6 @@ export class AutoBackups implements ReplicaBackups {
 
   #verdictOf({ decision, look }: Outcome): Verdict {
     if (decision.type === 'yield') return decision;
-    if (decision.type === 'continue') return { type: 'continue', term: look!.records[0]!.term };
     if (decision.type !== 'fail') return { type: decision.type === 'begin' ? 'begin' : 'resume' };
     const { address } = this.#context.storage;
     return { type: 'fail', error: outsiderError(address, decision.reason, look!) };

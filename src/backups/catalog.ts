@@ -2,11 +2,10 @@
  * The names of the files in a storage, and which of them are kept. Later releases must read them.
  *
  *     owner-EPOCH.json                                    see `record.ts`
- *     quiet-EPOCH-HASH-N                                  a mark: N steps of that record's silence
  *     20300131T020000Z-EPOCH-TERM-INDEX[-final].hfb.gz    a backup
  *     yielded-EPOCH-CLUSTER-INDEX.hfb.gz                  the state of a cluster that had to yield
  */
-import type { OwnerRecord } from './record.ts';
+import { createHash } from 'node:crypto';
 import type { StoredFile } from './storage.ts';
 
 export interface BackupFile extends StoredFile {
@@ -34,18 +33,14 @@ export interface Catalog {
   readonly backups: readonly BackupFile[];
   /** The epochs that have a record of their owner, the highest first. */
   readonly owners: readonly number[];
-  readonly marks: readonly string[];
   /** The newest first. Only a person deletes them. */
   readonly yielded: readonly YieldedFile[];
 }
 
 const BACKUP = /^(\d{8}T\d{6}Z)-(\d+)-(\d+)-(\d+)(-final)?\.hfb\.gz$/;
 const YIELDED = /^yielded-(\d+)-([\da-f]+)-(\d+)\.hfb\.gz$/;
-const MARK = /^quiet-\d+-[\da-f]+-\d+$/;
 const CLUSTER_CHARS = 12;
 const HOUR_MS = 3_600_000;
-/** Kubernetes restarts a crashed container within five minutes. */
-const RECENT_MS = HOUR_MS / 4;
 export const KEEP_NEWEST = 10;
 /** The last backup is also kept of so many of the latest minutes, hours and days with any. */
 const KEEP_PERIODS = [
@@ -56,10 +51,6 @@ const KEEP_PERIODS = [
 
 export function ownerName(epoch: number): string {
   return `owner-${epoch}.json`;
-}
-
-export function markPrefix(epoch: number, hash: string): string {
-  return `quiet-${epoch}-${hash}-`;
 }
 
 export function yieldedName(epoch: number, clusterId: string, index: number): string {
@@ -73,6 +64,11 @@ export function yieldedOf({ yielded }: Catalog, clusterId: string): Catalog['yie
 export function backupName(file: Omit<BackupFile, keyof StoredFile>): string {
   const date = new Date(file.savedAt).toISOString().replaceAll(/[-:]|\.\d+/g, '');
   return `${date}-${file.epoch}-${file.term}-${file.index}${file.isFinal ? '-final' : ''}.hfb.gz`;
+}
+
+/** Returns the digest in the id of a cluster that the gate has let begin from this backup. */
+export function seedDigestOf({ name }: BackupFile): string {
+  return createHash('sha256').update(name).digest('hex');
 }
 
 /** Ignores all other files. */
@@ -89,7 +85,6 @@ export function catalogOf(files: readonly StoredFile[]): Catalog {
     return cluster ? [{ name, bytes, epoch: Number(epoch), cluster, index: Number(index) }] : [];
   });
   return {
-    marks: files.map(({ name }) => name).filter((name) => MARK.test(name)),
     yielded: yielded.toSorted((a, b) => b.epoch - a.epoch || b.index - a.index),
     backups: backups.toSorted(
       (a, b) => b.epoch - a.epoch || b.index - a.index || Number(b.isFinal) - Number(a.isFinal),
@@ -110,19 +105,4 @@ export function outdated({ backups, owners }: Catalog): string[] {
   }
   const others = backups.filter((backup) => !kept.has(backup));
   return [...others.map(({ name }) => name), ...owners.slice(KEEP_NEWEST).map(ownerName)];
-}
-
-/** Counts the latest clusters in a row, up to that of `epoch`, that have saved no final backup. */
-export function recentCrashes(
-  { backups, records }: Catalog & { readonly records: readonly OwnerRecord[] },
-  epoch: number,
-  date: number,
-): number {
-  const newest = backups.slice(0, KEEP_NEWEST);
-  const sound = newest.find(({ isFinal, savedAt }) => isFinal || savedAt < date - RECENT_MS);
-  const since = (sound ?? newest.at(-1))?.epoch ?? epoch;
-  const resumed = records.filter((one, at) => {
-    return one.epoch > since && one.clusterId && one.clusterId === records[at + 1]?.clusterId;
-  });
-  return epoch - since - resumed.length;
 }

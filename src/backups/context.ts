@@ -8,8 +8,9 @@ import type { BackupStorage } from './storage.ts';
 import { TimedStorage } from './timed-storage.ts';
 
 /**
- * What a process without data is, once it has seen the owner alive. A `drill` and a process in
- * `development` then fail. An `unsure` one may be the owner's intended successor, and only waits.
+ * Why a process without data may be a copy. A `drill` has `restore`, and begins from no backup in
+ * the storage. Once it has seen the owner alive, a process in `development` fails. An `unsure` one
+ * may be the owner's intended successor, and only waits.
  */
 export type CopySign = 'drill' | 'development' | 'unsure';
 
@@ -35,7 +36,10 @@ export interface BackupSettings extends Partial<PlatformEnvironment> {
   readonly mayTakeAnyRank?: boolean;
   /** A preview takes no storage whose record names no environment, as those of 0.7.0 do. */
   readonly isPreview?: boolean;
+  readonly isTest?: boolean;
   readonly copySign?: CopySign | undefined;
+  /** Resolves to the storages whose addresses are almost the same as the own. */
+  readonly lookalikes?: (() => Promise<readonly BackupStorage[]>) | undefined;
   /** The option `backupInterval`. */
   readonly everyMs?: number | undefined;
   /** See `maxBackupGrowthBytes`. */

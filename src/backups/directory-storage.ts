@@ -1,7 +1,7 @@
 /** Backups in a directory, such as a mounted network volume. */
 import { randomUUID } from 'node:crypto';
 import { chown, link, mkdir, open, readdir, rm, stat, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
 import { dateNow, machineClock } from '../system/index.ts';
 import { rename } from '../system/rename.ts';
@@ -29,6 +29,14 @@ export class DirectoryStorage implements BackupStorage {
 
   constructor(path: string) {
     this.address = resolve(path);
+  }
+
+  /** A mistake in an earlier part of the path makes every call fail. */
+  async lookalikes(isAlike: (one: string, other: string) => boolean): Promise<BackupStorage[]> {
+    const parent = dirname(this.address);
+    const own = basename(this.address);
+    const names = (await readdir(parent)).filter((name) => isAlike(name, own));
+    return names.map((name) => new DirectoryStorage(join(parent, name)));
   }
 
   list(signal?: AbortSignal): Promise<StoredFile[]> {
@@ -111,7 +119,7 @@ export class DirectoryStorage implements BackupStorage {
     this.#isWriter = true;
     const part = join(this.address, `holdfast-${randomUUID()}.part`);
     try {
-      await writeFile(part, content, { signal, flush: true, mode: 0o640 });
+      await writeFile(part, content, { signal, flush: true, mode: 0o600 });
       await this.#giveToOwner(part);
       signal.throwIfAborted();
       await move(part, join(this.address, name));

@@ -4,27 +4,32 @@
  * docs/internals/decisions/automatic-backups.md.
  */
 import { wasRecoveredFrom } from '../base/index.ts';
-import { chooseOrigin, type GateView, type Yield } from '../replica/index.ts';
+import type { GateView, Yield } from '../replica/index.ts';
 import type { CopySign } from './context.ts';
 import { isOtherEnvironment } from './record.ts';
 import type { OwnerRecord, PlatformEnvironment, Start } from './record.ts';
-import { addsNothing, hasEnded, hasFinalWith, isBehind, isKept, isOutdated } from './standing.ts';
 import {
+  hasEnded,
+  hasFinalWith,
+  isBehind,
   isHeldElsewhere,
+  isKept,
   isMisplaced,
+  isOutdated,
+  isRestoredBeside,
   isSavedFinally,
+  isUnservedSince,
   lastOwner,
   newestOwner,
+  ownerIdentifier,
   recordOf,
   type Log,
   type Look,
 } from './standing.ts';
 import type { Tenancy } from './tenancy.ts';
 
-/** A mark stands for this much silence, which one process has watched without a failed call. */
-export const STEP_MS = 5_000;
-/** The owner's silence before a claim. It is shorter for a process with more data to keep. */
-export const SILENCE_MS = { leader: 20_000, survivor: 25_000, empty: 30_000 } as const;
+/** The owner's silence before another process claims the storage. */
+export const SILENCE_MS = { leader: 20_000, empty: 30_000 } as const;
 /** A living owner's record changes sooner. */
 const LIVING_MS = 15_000;
 
@@ -35,7 +40,7 @@ export interface Candidate extends GateView, PlatformEnvironment {
   readonly claim: { readonly id: string; readonly isFresh: boolean } | undefined;
   /** The identifiers of its secrets. */
   readonly secrets: readonly string[];
-  /** The option: the identifier of a secret or an environment whose storage it may take. */
+  /** The option: the identifier of a secret, environment or cluster whose storage it may take. */
   readonly adopts: string | undefined;
   /** See `BackupSettings` for these four. */
   readonly rank: number;
@@ -48,7 +53,7 @@ export interface Candidate extends GateView, PlatformEnvironment {
 }
 
 /** Why a storage is not this process's to take. */
-const OUTSIDERS = ['secret', 'environment', 'preview', 'drill', 'development'] as const;
+const OUTSIDERS = ['restored', 'secret', 'environment', 'preview', 'drill', 'development'] as const;
 export type Outsider = (typeof OUTSIDERS)[number];
 
 export type WaitReason =
@@ -57,26 +62,31 @@ export type WaitReason =
   | 'two-clusters'
   | Outsider
   | 'deposed'
-  | 'ineligible'
   | 'election'
   | 'survivor'
-  | 'person'
-  | 'create'
-  | 'discovery';
+  | 'init'
+  | 'revert';
 
 export type Decision =
   /** `ended`: the final backup of a node that stops exists already. */
-  | { readonly type: 'resume' | 'begin' | 'continue' | 'ended' }
+  | { readonly type: 'resume' | 'begin' | 'ended' }
   /** Resume, although another cluster may keep the storage. */
   | { readonly type: 'bypass' }
-  /** Both ask for one conditional write, and another look. */
-  | { readonly type: 'mark' }
+  /** Asks for one conditional write, and another look. */
   | { readonly type: 'claim'; readonly start: Start }
   | { readonly type: 'wait'; readonly reason: WaitReason }
   | { readonly type: 'fail'; readonly reason: Outsider }
   | Yield;
 
 const RESUME: Decision = { type: 'resume' };
+/** A spare whose cluster has ended becomes a new replica, which may begin the next one. */
+const FORGET: Yield = {
+  type: 'yield',
+  successor: '',
+  saves: false,
+  discards: true,
+  isReverted: false,
+};
 const wait = (reason: WaitReason): Decision => ({ type: 'wait', reason });
 const claim = (start: Start): Decision => ({ type: 'claim', start });
 
@@ -84,7 +94,7 @@ const claim = (start: Start): Decision => ({ type: 'claim', start });
 export function decide(look: Look | 'failed', own: Candidate): Decision {
   const { node, log, peers } = own;
   const opens = peers.running === 'none' ? RESUME : wait('election');
-  if (look === 'failed') return node === 'sealed' || node === 'closed' ? opens : wait('storage');
+  if (look === 'failed') return node === 'closed' ? opens : withoutStorage(own);
   if (node === 'stopping' && hasFinalWith(look, log!, own.sealedIndex)) {
     return { type: 'ended' };
   }
@@ -93,6 +103,10 @@ export function decide(look: Look | 'failed', own: Candidate): Decision {
   if (log !== undefined && isOutdated(look, log)) return asOutdated(look, own, log);
   if (node === 'closed') return opens;
   return leads(own) ? asLeader(look, own, log!) : withoutLeader(look, own);
+}
+
+function withoutStorage({ node, seal }: Candidate): Decision {
+  return node === 'sealed' && seal === 'open' ? RESUME : wait('storage');
 }
 
 export function leads({ node }: GateView): boolean {
@@ -108,26 +122,35 @@ export function isPreviewBeside({ platform }: OwnerRecord, isPreview: boolean): 
   return isPreview && platform === '';
 }
 
+/** Whether the log would replace the state in the backups, which no person has given up. */
+export function lacksConsent(look: Look, log: Log, adopts: string | undefined): boolean {
+  return isRestoredBeside(look, log) && adopts !== ownerIdentifier(look);
+}
+
 function outsiderTo(look: Look, own: Candidate): Outsider | undefined {
   const [top] = look.records;
   if (top === undefined) return undefined;
+  // This comes first, since the identifier in its error adopts the secret and environment too.
+  if (own.log !== undefined && lacksConsent(look, own.log, own.adopts)) return 'restored';
   const record = recordOf(look, own.log);
-  const isAdopted = [...top.secrets, top.environmentId].some((one) => one === own.adopts);
+  const identifiers = [...top.secrets, top.environmentId, ownerIdentifier(look)];
+  const isAdopted = identifiers.some((one) => one === own.adopts);
   // A former owner must not give up its disk for a cluster of another environment either.
   if (top !== record && isOtherEnvironment(top, own) && !isAdopted) return 'environment';
   if (record !== undefined) return undefined;
   const sharesSecret = isAdopted || top.secrets.some((one) => own.secrets.includes(one));
   if (top.secrets.length > 0 && !sharesSecret) return 'secret';
   if (isPreviewBeside(top, own.isPreview)) return 'preview';
-  const copy = copySignIn(look, own);
-  if (copy === 'drill' || copy === 'development') return copy;
+  if (copySignIn(look, own) === 'development') return 'development';
   // A laptop with a copy of the variables would wait beside a living owner.
   const mayTakeRank = own.mayTakeAnyRank && !look.hasChanged;
   return top.rank > own.rank && !mayTakeRank ? 'development' : undefined;
 }
 
 function copySignIn(look: Look, own: Candidate): CopySign | undefined {
-  const hasSeenOwner = look.hasChanged && look.records[0]?.claim !== own.claim?.id;
+  const [top] = look.records;
+  // A process that has waited for a revert has seen that command, and no living service.
+  const hasSeenOwner = look.hasChanged && top?.claim !== own.claim?.id && top?.start !== 'revert';
   return hasSeenOwner ? own.copySign : undefined;
 }
 
@@ -139,8 +162,8 @@ function asOutsider(reason: Outsider, { node, peers }: Candidate): Decision {
 
 function asOutdated(look: Look, own: Candidate, log: Log): Decision {
   const { node, peers } = own;
-  // A wrong address, or a lone survivor of 0.6.0, must not end a cluster that serves.
-  const isDoubtful = recordOf(look, log) === undefined || lastOwner(look) === 'legacy';
+  // A wrong address must not end a cluster that serves.
+  const isDoubtful = recordOf(look, log) === undefined;
   const stays = !own.mayYield || node === 'stopping' || (isDoubtful && node === 'serving');
   if (stays) return wait('two-clusters');
   if (isMisplaced(look, log)) {
@@ -161,7 +184,7 @@ function yieldOf(look: Look, own: Candidate, log: Log): Yield {
   const isGivenUp = isReverted || wasRecoveredFrom(successor, log.clusterId);
   // A leader's data are a whole service's, which may still run on another directory.
   const mayRunElsewhere = leads(own) && !hasEnded(look) && lastOwner(look) !== 'command';
-  const discards = own.mayRecover || isGivenUp || (!losesWrites && !mayRunElsewhere);
+  const discards = isGivenUp || (!losesWrites && !mayRunElsewhere);
   return { type: 'yield', successor, saves, discards, isReverted };
 }
 
@@ -174,95 +197,59 @@ function asLeader(look: Look, own: Candidate, log: Log): Decision {
   if (own.tenancy === 'copy') return wait('two-clusters');
   if (top === undefined || hasEnded(look)) return claim('resume');
   // A volume that has moved serves at once, but writes only when its last holder proves to be gone.
-  if (mayHaveLivingHolder(look, own, log)) {
+  if (own.tenancy === 'unproved' && isHeldElsewhere(look, log) && look.watchedMs < LIVING_MS) {
     return own.node === 'sealed' ? { type: 'bypass' } : wait('owner');
   }
-  if (recordOf(look, log) !== top) return untilSilent(look, SILENCE_MS.leader) ?? claim('resume');
-  if (own.node !== 'sealed' || top.claim === own.claim?.id) return RESUME;
-  // One machine undoes no stop, so its heartbeat suffices while nobody waits for its silence.
-  return lastOwner(look) !== 'replicas' && look.markCount === 0 ? RESUME : claim('resume');
+  const record = recordOf(look, log);
+  if (record !== top) return behindOther(look, own, record);
+  // The upload of a final backup may still arrive, and would end the epoch.
+  const mayEnd = lastOwner(look) === 'replicas' || own.seal === 'closed';
+  if (own.node !== 'sealed' || !mayEnd) return RESUME;
+  // The claim of a bootstrap names no cluster. A second one shows that the cluster may have served.
+  return top.claim === own.claim?.id && top.clusterId !== '' ? RESUME : claim('resume');
 }
 
-/** A mark ends the doubt, since the silence of a holder that serves must not count for a rival. */
-function mayHaveLivingHolder(look: Look, own: Candidate, log: Log): boolean {
-  const isSilent = look.watchedMs >= LIVING_MS || look.markCount > 0;
-  return own.tenancy === 'unproved' && isHeldElsewhere(look, log) && !isSilent;
+/** @param record that of the leader's own epoch, if it has one */
+function behindOther(look: Look, own: Candidate, record: OwnerRecord | undefined): Decision {
+  if (look.watchedMs < SILENCE_MS.leader) return wait('owner');
+  const mayLackWrites = record !== undefined && !isUnservedSince(look, record.epoch);
+  return mayLackWrites && own.node === 'sealed' ? wait('revert') : claim('resume');
 }
 
 function withoutLeader(look: Look, own: Candidate): Decision {
   const [top] = look.records;
-  const won = top !== undefined && top.claim === own.claim?.id ? top.start : undefined;
-  if (won !== undefined && own.claim!.isFresh) return { type: won === 'continue' ? won : 'begin' };
-  if (!own.isEligible) return wait('ineligible');
-  const { running, agree } = own.peers;
+  const { running, survivors } = own.peers;
+  if (own.claim?.isFresh === true && top?.claim === own.claim.id) return { type: 'begin' };
   if (running === 'own' || running === 'other') return wait('election');
-  // The other voter commits nothing without this one, so it need not be dead.
-  const isCurrent = won === 'continue' || (recordOf(look, own.log) === top && !hasEnded(look));
-  if (!own.isHalf || !isCurrent) return toBegin(look, own);
-  // The other voter may know no claims, so only discovery can show that it is gone.
-  if ((lastOwner(look) ?? 'legacy') === 'legacy')
-    return agree ? claim('continue') : wait('discovery');
-  return running === 'none' ? claim('continue') : wait('election');
+  if (survivors.some((log) => isMisplaced(look, log))) return wait('two-clusters');
+  const isFree = top === undefined || hasEnded(look);
+  // Nobody must be advised to give up a cluster whose leader still sends heartbeats.
+  if (!isFree && look.watchedMs < LIVING_MS) return wait('owner');
+  if (own.log?.index === 0 && hasEnded(look)) return FORGET;
+  const hasMore = (log: Log): boolean => !isOutdated(look, log) && !isSavedFinally(look, log);
+  if (own.log !== undefined || survivors.some(hasMore)) return wait('survivor');
+  if (running === 'unknown') return wait('election');
+  // It would begin from the newest backup in place of its file, and supersede that with its writes.
+  if (own.copySign === 'drill' && look.backups.length > 0) return { type: 'fail', reason: 'drill' };
+  const command = neededCommand(look, own);
+  if (command !== undefined) return wait(command);
+  if (top === undefined && own.consent === undefined && own.peers.defers === true) {
+    return wait('election');
+  }
+  // A person may be wrong about the owner's end. A possible copy lets its next deploy come first.
+  const isPatient = (!isFree && own.consent !== undefined) || copySignIn(look, own) !== undefined;
+  return isPatient && look.watchedMs < SILENCE_MS.empty ? wait('owner') : claim('begin');
 }
 
-function toBegin(look: Look, own: Candidate): Decision {
-  // Members that restart on their disks after a final backup wait for each other. A possible copy
-  // lets the owner's next deploy come first.
-  const isSuccessor = own.log === undefined && copySignIn(look, own) === undefined;
-  const isFree = look.records.length === 0 || (hasEnded(look) && isSuccessor);
-  const silence = isFree ? undefined : untilSilent(look, silenceFor(look, own));
-  if (silence?.type === 'mark') return silence;
-  const obstacle = obstacleOf(look, own) ?? (isDiscoveryOpen(look, own) ? 'discovery' : undefined);
-  // Nobody must be advised to recover a cluster whose leader still sends heartbeats.
-  const mayLive = !isFree && !hasEnded(look) && look.markCount * STEP_MS < LIVING_MS;
-  if (obstacle === 'person' && mayLive) return wait('owner');
-  return obstacle === undefined ? (silence ?? claim('begin')) : wait(obstacle);
-}
-
-function obstacleOf(look: Look, own: Candidate): WaitReason | undefined {
-  const { log, peers, mayCreate } = own;
-  if (peers.survivors.some((one) => isMisplaced(look, one.log))) return 'two-clusters';
-  const survivors = peers.survivors.filter((one) => {
-    return !isOutdated(look, one.log) && !isSavedFinally(look, one.log);
-  });
-  if (survivors.some((one) => one.isAhead && !addsNothing(look, one.log))) return 'survivor';
-  // After a final backup, a spare risks no more than a new replica does.
-  const mayLose = log !== undefined && !(log.index === 0 && hasEnded(look));
-  if ((mayLose && !own.mayRecover) || survivors.some((one) => one.isManual)) return 'person';
-  const hasBackup = look.backups.length > 0;
-  const origin = chooseOrigin({ mode: 'replica', mayCreate, hasBackup, hasFile: false });
-  if (origin === 'blocked') return 'create';
-  return peers.running === 'unknown' ? 'election' : undefined;
-}
-
-/** Whether a replica that has not responded may have data which the storage lacks. */
-function isDiscoveryOpen(look: Look, { peers, returnMs }: Candidate): boolean {
-  // A cluster may run that has only just got its storage.
-  if (look.records.length === 0) return !peers.agree;
-  if (hasEnded(look)) return false;
-  return peers.missing === 'silent' || (peers.missing === 'closed' && returnMs === undefined);
-}
-
-function silenceFor(look: Look, { log, peers, returnMs = 0 }: Candidate): number {
-  const hasMore = log !== undefined && !addsNothing(look, log);
-  // If every wait were the same, a probe could end each start just after its claim.
-  const isEarly = look.wasMarked || abortedStarts(look) % 2 === 1;
-  const usualMs = hasMore || isEarly ? SILENCE_MS.survivor : SILENCE_MS.empty;
-  return Math.max(usualMs, peers.missing === 'closed' ? returnMs : 0);
-}
-
-/** Counts the latest clusters in a row that have ended at their start. */
-function abortedStarts({ records }: Look): number {
-  return records.findIndex((one) => !hasEndedEarly(one));
-}
-
-/** Whether a cluster that began with data has sent one heartbeat at most. */
-function hasEndedEarly({ start, parent, beat }: OwnerRecord): boolean {
-  return start === 'begin' && parent !== '' && beat <= 2;
-}
-
-/** Returns undefined once the highest record has not changed for this long. */
-function untilSilent({ watchedMs, markCount }: Look, forMs: number): Decision | undefined {
-  if (watchedMs < STEP_MS) return wait('owner');
-  return (markCount + 1) * STEP_MS < forMs ? { type: 'mark' } : undefined;
+/** Returns what a person must run before a process without data begins a cluster, if anything. */
+function neededCommand(look: Look, own: Candidate): GateView['consent'] {
+  const [newest] = look.backups;
+  if (own.consent === 'revert') return undefined;
+  const isComplete = newest?.isFinal !== false && isUnservedSince(look, newest?.epoch ?? 0);
+  if (newest !== undefined && !isComplete) return 'revert';
+  if (own.consent === 'init') return undefined;
+  // Beside an unused storage, a cluster may run that has only just got its backups.
+  return isComplete && own.isEligible && (newest !== undefined || own.peers.agree)
+    ? undefined
+    : 'init';
 }

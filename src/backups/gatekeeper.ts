@@ -1,24 +1,21 @@
-/** Runs the gate: looks at the storage, writes marks and claims, and waits in between. */
+/** Runs the gate: looks at the storage, writes claims, and waits in between. */
 import type { GatedHost, GateView } from '../replica/index.ts';
 import { ownerName } from './catalog.ts';
-import { dateOf, sleep, within, type BackupContext } from './context.ts';
-import { decide, leads, SILENCE_MS, STEP_MS } from './gate.ts';
+import { sleep, within, type BackupContext } from './context.ts';
+import { decide, leads } from './gate.ts';
 import type { Candidate, Decision, WaitReason } from './gate.ts';
-import { Heartbeat, HEARTBEAT_MS } from './heartbeat.ts';
+import { Heartbeat } from './heartbeat.ts';
+import { checkNotMistyped } from './lookalike.ts';
 import { recordIn, recordText, type OwnerRecord, type Start } from './record.ts';
-import { addsNothing, hasEnded, lastEpoch, newestOwner, recordOf, type Look } from './standing.ts';
+import { lastEpoch, newestOwner, recordOf, type Look } from './standing.ts';
 import { StorageWatch } from './storage-watch.ts';
 import { tenancyAfter, UNPROVED, type Tenancy } from './tenancy.ts';
 
-/** Leaders and disks resume once the storage has failed for this long. */
-const FAILED_MS = 3_000;
+/** Nodes start on their disks once the storage has failed for this long. */
+export const FAILED_MS = 3_000;
 const CHECK_MS = 100;
 /** The pause between two looks is a tenth of the wait so far, within these bounds. */
 const PAUSE_MS = { afterFailure: 250, least: 1_000, ofLeader: 2_000, most: 5_000 };
-/** A claim to continue lapses before the other voter, if that still leads, can claim after it. */
-const FRESH_MS = SILENCE_MS.leader - STEP_MS;
-/** No election takes a term this far, whatever the date is. */
-const TERM_GAP = 1_000;
 
 export interface Petition {
   readonly view: () => GateView;
@@ -30,7 +27,7 @@ export interface Petition {
 
 /** `look` is undefined for a process that resumes without the storage. */
 export interface Outcome {
-  readonly decision: Exclude<Decision, { type: 'mark' | 'claim' | 'wait' | 'bypass' }>;
+  readonly decision: Exclude<Decision, { type: 'claim' | 'wait' | 'bypass' }>;
   readonly look: Look | undefined;
 }
 
@@ -51,7 +48,6 @@ type Origin = Pick<OwnerRecord, 'parent' | 'keptIndex'>;
 interface Claim {
   readonly record: OwnerRecord;
   readonly run: Run;
-  readonly askedAtMs: number;
   /** The look on which it was made. */
   readonly before: Look;
 }
@@ -67,10 +63,10 @@ export class Gatekeeper {
   #tenancy: Tenancy = UNPROVED;
   #origin: Origin = { parent: '', keptIndex: 0 };
 
-  constructor(context: BackupContext) {
+  constructor(context: BackupContext, watch: StorageWatch = new StorageWatch(context)) {
     this.#context = context;
     this.#writer = context.environment.newId();
-    this.watch = new StorageWatch(context);
+    this.watch = watch;
     this.heartbeat = new Heartbeat(context);
   }
 
@@ -79,27 +75,14 @@ export class Gatekeeper {
     return this.#claim?.before;
   }
 
-  /** How long the former cluster had been gone at this process's claim; 0 unless that has won. */
-  get goneMs(): number {
-    const claim = this.#claim;
-    if (claim === undefined || this.watch.last?.records[0]?.claim !== claim.record.claim) return 0;
-    const { before, run, askedAtMs } = claim;
-    if (before.records.length === 0 || hasEnded(before)) return 0;
-    // The owner may have served until its next heartbeat was due.
-    const silentMs = Math.max(0, (before.markCount + 1) * STEP_MS - HEARTBEAT_MS);
-    // A leader that had lost the storage may have served after the first marks.
-    return Math.floor(Math.min(silentMs, askedAtMs - run.begunAtMs));
-  }
-
   /** Call it when the cluster serves. Whoever is sealed after that must claim again. */
   spendClaim(): void {
     this.#claim = undefined;
   }
 
-  /** Notes the data of a new cluster for its record. A person's recovery claims only later. */
+  /** Notes the data of a recovered cluster for the record with which it claims the storage. */
   beginsWith(origin: Origin): void {
     this.#origin = origin;
-    this.heartbeat.amend(origin);
   }
 
   /** Resolves once the gate has decided. Rejects when the signal aborts. */
@@ -124,11 +107,17 @@ export class Gatekeeper {
   async #untilFailed(run: Run): Promise<Outcome> {
     for (;;) {
       const leftMs = this.#failsSinceMs(run) + FAILED_MS - this.#context.environment.now();
-      if (leftMs <= 0 && decide('failed', this.#candidate(run)).type === 'resume') {
-        return WITHOUT_STORAGE;
-      }
+      if (leftMs <= 0 && this.#mayResumeWithoutStorage(run)) return WITHOUT_STORAGE;
       await sleep(this.#context, Math.min(FAILED_MS, Math.max(CHECK_MS, leftMs)), run.signal);
     }
+  }
+
+  #mayResumeWithoutStorage(run: Run): boolean {
+    const own = this.#candidate(run);
+    const { last } = this.watch;
+    // An open seal says nothing of another cluster's claim, which the last look may have shown.
+    const isReplaced = last !== undefined && recordOf(last, own.log) !== last.records[0];
+    return decide('failed', isReplaced ? { ...own, seal: undefined } : own).type === 'resume';
   }
 
   /** A storage that is only slow has not failed, however many calls a step takes. */
@@ -150,7 +139,7 @@ export class Gatekeeper {
         continue;
       }
       const { decision, look } = step;
-      if (decision.type === 'mark' || decision.type === 'claim') continue;
+      if (decision.type === 'claim') continue;
       if (decision.type === 'bypass') return WITHOUT_STORAGE;
       if (decision.type !== 'wait') return { decision, look };
       await run.waits(decision.reason);
@@ -160,7 +149,7 @@ export class Gatekeeper {
 
   /** Looks, decides, and makes the write that the gate asks for. */
   async #step(run: Run): Promise<{ readonly decision: Decision; readonly look: Look }> {
-    const { environment, storage } = this.#context;
+    const { environment } = this.#context;
     if (run.storage.type === 'working') run.storage = { type: 'asked', sinceMs: environment.now() };
     const look = await this.watch.look(run.signal);
     run.signal.throwIfAborted();
@@ -169,23 +158,21 @@ export class Gatekeeper {
     const own = this.#candidate(run);
     const decision = decide(look, own);
     if (decision.type === 'claim') await this.#makeClaim(run, look, own, decision.start);
-    if (decision.type === 'mark') {
-      await storage.create(look.markPrefix + (look.markCount + 1), this.#writer, run.signal);
-    }
     run.storage = { type: 'working' };
     this.#context.report('access', undefined);
     return { decision, look };
   }
 
   async #makeClaim(run: Run, before: Look, own: Candidate, start: Start): Promise<void> {
-    const { environment, storage } = this.#context;
+    const { storage } = this.#context;
+    if (lastEpoch(before) === 0) await checkNotMistyped(this.#context, run.signal);
     const usual = this.#recordFor(before, own, start);
     const wanted = run.claims?.(usual) ?? usual;
     const last = this.#claim;
     // A retry keeps its id, since the first call may still arrive.
     const isRetry =
       last?.run === run && last.record.epoch === wanted.epoch && last.record.start === wanted.start;
-    const claim = isRetry ? last : { record: wanted, run, askedAtMs: environment.now(), before };
+    const claim = isRetry ? last : { record: wanted, run, before };
     this.#claim = claim;
     await storage.create(ownerName(wanted.epoch), recordText(claim.record), run.signal);
     this.heartbeat.claimed();
@@ -196,14 +183,12 @@ export class Gatekeeper {
     const blank = recordIn(lastEpoch(look) + 1, '{}');
     const claim = this.#context.environment.newId();
     const record = this.#signed({ ...blank, start, claim, beat: 1, rank: former?.rank ?? 0 });
-    if (start === 'resume' || start === 'continue') {
+    if (start === 'resume') {
       const { parent, keptIndex } = former ?? this.#origin;
-      const unreached = Math.max(dateOf(this.#context), log!.term + TERM_GAP);
-      const term = start === 'resume' ? (former?.term ?? 0) : unreached;
-      return { ...record, clusterId: log!.clusterId, term, parent, keptIndex };
+      return { ...record, clusterId: log!.clusterId, term: former?.term ?? 0, parent, keptIndex };
     }
-    const saved = { clusterId: newestOwner(look)?.clusterId, index: look.backups[0]?.index };
-    const { clusterId: parent = '', index = 0 } = log && !addsNothing(look, log) ? log : saved;
+    const { clusterId: parent = '' } = newestOwner(look) ?? {};
+    const { index = 0 } = look.backups[0] ?? {};
     return { ...record, replica: this.host?.name ?? '', parent, keptIndex: index };
   }
 
@@ -215,7 +200,8 @@ export class Gatekeeper {
     const cluster = { members, secrets, isEphemeral, platform, environmentId };
     const holder = members.length === 0 ? name : '';
     const own = { clusterName, host, holder, writer: this.#writer, storage: storage.address };
-    return { ...record, ...own, ...cluster, rank: Math.max(record.rank, rank) };
+    const standing = { rank: Math.max(record.rank, rank), isOfTest: this.#context.isTest === true };
+    return { ...record, ...own, ...cluster, ...standing };
   }
 
   #candidate(run: Run): Candidate {
@@ -225,7 +211,8 @@ export class Gatekeeper {
     return {
       ...view,
       log: view.log && { ...view.log, bootstrapper: this.host?.name },
-      claim: this.#claim && { id: this.#claim.record.claim, isFresh: this.#isFresh(run) },
+      // A leader that has appeared since the claim has ended its run.
+      claim: this.#claim && { id: this.#claim.record.claim, isFresh: this.#claim.run === run },
       secrets,
       adopts,
       platform,
@@ -237,13 +224,6 @@ export class Gatekeeper {
       tenancy: this.#tenancy.type,
       mayYield: this.host !== undefined,
     };
-  }
-
-  /** A leader that has appeared since the claim has ended its run. */
-  #isFresh(present: Run): boolean {
-    const { run, record, askedAtMs } = this.#claim!;
-    const ageMs = this.#context.environment.now() - askedAtMs;
-    return run === present && (record.start !== 'continue' || ageMs < FRESH_MS);
   }
 
   /** Waits for the next look. That comes early if the same result would now end the wait. */

@@ -1,7 +1,7 @@
 /** The texts of the gate. Only the log and errors have them, since they name the storage. */
 import { HoldfastError, messageOf } from '../base/index.ts';
-import { SILENCE_MS, type Outsider, type WaitReason } from './gate.ts';
-import type { Look } from './standing.ts';
+import type { Outsider, WaitReason } from './gate.ts';
+import { ownerIdentifier, type Look } from './standing.ts';
 import type { StorageWatch } from './storage-watch.ts';
 
 export const TWO_CLUSTERS = 'See "Two clusters" in docs/operators/how-to/backup.md';
@@ -19,12 +19,12 @@ export function waitText(
   if (reason === 'two-clusters') {
     return `${address} has the backups of another cluster than the survivors'. ${TWO_CLUSTERS}`;
   }
+  if (reason === 'revert') return revertText(address, watch.last!);
   if (reason !== 'owner') return '';
   const { host, members = [] } = watch.last?.records[0] ?? {};
   const fact =
     `${address} belongs to a cluster on ${host}, whose leader this process does not find. It ` +
-    `goes on once that has stopped, or has been silent for ${SILENCE_MS.empty / 1_000} s, as ` +
-    'after a crash';
+    'goes on once that has stopped with a final backup';
   if (!watch.isOwnerAlive) return fact;
   const rule =
     members.length === 0
@@ -33,6 +33,15 @@ export function waitText(
   const deadlock =
     'If a deploy stops it only once this one is ready, each waits for the other: then stop it now';
   return `${fact}. That cluster still runs. ${rule}. ${deadlock}. See docs/reference/hosts.md`;
+}
+
+export function revertText(address: string, { records: [top] }: Look): string {
+  const where = top?.host ? ` on ${top.host}` : '';
+  return (
+    `the last cluster${where} has saved no final backup, so ${address} may lack acknowledged ` +
+    'writes. Start that cluster on its disks. If those are lost for good, give these writes up ' +
+    `with \`holdfast snapshot revert ${address}\``
+  );
 }
 
 /** Returns the error of a start, if no wait would mend this failure of the storage. */
@@ -47,6 +56,10 @@ export function outsiderError(address: string, reason: Outsider, look: Look): Ho
   const text = `${address} has the backups of a cluster on ${host}`;
   const own = 'give this one its own `backups` (HOLDFAST_BACKUPS)';
   const details = {
+    restored:
+      'and this store comes from a restore, which would replace their state. For a drill, ' +
+      `${own}, or none. To replace that state, stop its cluster, and start all nodes once with ` +
+      `HOLDFAST_ADOPTS=${ownerIdentifier(look)} (the option \`adopts\`)`,
     secret:
       `which shares no secret with this process. If that is another environment, ${own}. To ` +
       'replace a secret, deploy OLD,NEW, then NEW,OLD, then NEW. If the old secret is lost, or ' +
@@ -58,8 +71,8 @@ export function outsiderError(address: string, reason: Outsider, look: Look): Ho
       `HOLDFAST_ADOPTS=${environmentId} (the option \`adopts\`)`,
     preview: `and this process runs in the preview of a pull request: ${own}, or none`,
     drill:
-      `which still runs, and this process has \`restore\` (HOLDFAST_RESTORE). For a drill, ` +
-      `${own}, or none. If this is the next deploy, remove \`restore\``,
+      `and this process has \`restore\` (HOLDFAST_RESTORE) and no data. For a drill, ` +
+      `${own}, or none. To go on from these backups, remove \`restore\``,
     development:
       `and this process seems to run in development: ${own}, or none. If it is meant to take ` +
       'these backups over, set NODE_ENV=production',

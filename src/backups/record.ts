@@ -1,17 +1,17 @@
 /**
  * The file `owner-EPOCH.json`. Whoever creates it has claimed the epoch, and its cluster's leader
- * rewrites it as a heartbeat. Release 0.6.0 reads and writes only the fields up to `beat`.
+ * rewrites it as a heartbeat. Records of release 0.6.0 have only the fields up to `beat`.
  */
 import { oneLine } from '../base/index.ts';
 
 /** What a claim is for. `revert` is that of the command `snapshot revert`. */
-export type Start = 'begin' | 'resume' | 'continue' | 'revert';
+export type Start = 'begin' | 'resume' | 'revert';
 
 export interface OwnerRecord {
   /** From the file's name. */
   readonly epoch: number;
   readonly clusterName: string;
-  /** Empty until the cluster that `replica` begins has a leader. */
+  /** Empty in the claim by which `replica` begins a cluster. */
   readonly clusterId: string;
   readonly host: string;
   /** The last process to write. */
@@ -35,7 +35,9 @@ export interface OwnerRecord {
   readonly secrets: readonly string[];
   /** The highest `rank` among the cluster's leaders: see `BackupSettings`. */
   readonly rank: number;
-  /** False if the owner's disks may resume after its final backup, while the storage is away. */
+  /** Whether a test has written last. Its rank and secrets then do not show production. */
+  readonly isOfTest: boolean;
+  /** Whether the owner's disk ends with it. */
   readonly isEphemeral: boolean;
   /** The storage's address. In a copy of the storage, `members` belong to another service. */
   readonly storage: string;
@@ -45,16 +47,21 @@ export interface OwnerRecord {
 }
 
 /**
- * - `legacy`: release 0.6.0, which knows no claims. A damaged record counts as that too.
  * - `command`: a release command, whose disk ends with it.
  * - `one-machine`: the holder of a store on one machine, or a cluster with fixed peers.
+ * - `unknown`: the record is damaged, or of release 0.6.0.
  */
-export type Owner = 'legacy' | 'command' | 'one-machine' | 'replicas';
+export type Owner = 'unknown' | 'command' | 'one-machine' | 'replicas';
 
 export function ownerOf({ start, members, isEphemeral }: OwnerRecord): Owner {
-  if (start === '') return 'legacy';
+  if (start === '') return 'unknown';
   if (members.length > 0) return 'replicas';
   return isEphemeral ? 'command' : 'one-machine';
+}
+
+/** Whether no write is acknowledged in this epoch. Replicas claim another before their first. */
+export function isUnserved(record: OwnerRecord): boolean {
+  return record.start === 'revert' || (record.clusterId === '' && ownerOf(record) === 'replicas');
 }
 
 /** The environment of a platform that copies a service's variables into its previews. */
@@ -67,8 +74,8 @@ export function isOtherEnvironment(one: PlatformEnvironment, other: PlatformEnvi
 
 export function recordText(record: OwnerRecord): string {
   const unknown = record.platform === '' && { platform: undefined, environmentId: undefined };
-  const holder = record.holder || undefined;
-  return JSON.stringify({ ...record, epoch: undefined, holder, ...unknown });
+  const optional = { holder: record.holder || undefined, isOfTest: record.isOfTest || undefined };
+  return JSON.stringify({ ...record, epoch: undefined, ...optional, ...unknown });
 }
 
 /** A damaged record counts as that of an unknown process. */
@@ -99,6 +106,7 @@ export function recordIn(epoch: number, json: string): OwnerRecord {
     members: list('members'),
     secrets: list('secrets'),
     rank: number('rank'),
+    isOfTest: found['isOfTest'] === true,
     isEphemeral: found['isEphemeral'] === true,
     storage: text('storage'),
     platform: text('platform'),

@@ -1,5 +1,4 @@
 /** Loads the backup from which a new cluster begins, and says what that loses. */
-import { createHash } from 'node:crypto';
 import { ageText, ancestorsOfRestored, descendsFrom, HoldfastError } from '../base/index.ts';
 import {
   MalformedBytesError,
@@ -14,24 +13,18 @@ import { LOST_WRITES, writeSeed, type NodeId, type Seed } from '../node/index.ts
 import { BackupDecoder } from '../protocol/index.ts';
 import type { RegistryStateMachine } from '../registry/index.ts';
 import { OWN_SEED_ADDRESS, type LogPosition } from '../replica/index.ts';
-import { recentCrashes, type BackupFile } from './catalog.ts';
+import { seedDigestOf, type BackupFile } from './catalog.ts';
 import { checkName, dateOf, sleep, type BackupContext } from './context.ts';
 import type { Gatekeeper } from './gatekeeper.ts';
-import { lastEpoch, type Look } from './standing.ts';
 import { STALL_MS } from './timed-storage.ts';
 
 const POLL_MS = 1_000;
 const TO_GO_BACK = 'To begin from an older backup, run `holdfast snapshot revert`';
-const CRASH_LOOP =
-  'all replicas have crashed repeatedly. If a job or timer ends the process, each restore brings ' +
-  'it back. Set HOLDFAST_DATA to a folder that outlasts a crash: such a job then becomes a dead ' +
-  'letter, and docs/operators/runbooks/failing-entry.md can skip a timer';
 
 const LOSSES = {
   none: 'It is final: no write is lost',
-  disks: 'It is final: it has all writes, unless the former disks have run without this storage',
   reverted: '`holdfast snapshot revert` has chosen it: writes after it are given up',
-  unknown: `It is not final, or a later cluster has run: writes after it are lost. ${NO_HAND_OVER}`,
+  recovered: `It has more than this survivor: writes after it are lost. ${NO_HAND_OVER}`,
 } as const;
 type Loss = keyof typeof LOSSES;
 
@@ -59,24 +52,25 @@ export class Restorer {
   async writeSeed(store: LogStore, id: NodeId): Promise<void> {
     const { environment, storage, clusterName } = this.#context;
     const before = this.#gate.beforeClaim!;
-    const loaded = await this.#load();
+    const [newest, older] = before.backups;
+    const loaded = await this.#load((all) => all.filter(({ name }) => name === newest?.name));
     if (loaded === undefined) {
-      const text = `the backups in ${storage.address} were deleted during the start: start again`;
-      throw new HoldfastError('configuration-mismatch', text);
+      const text = `the backup ${newest?.name} in ${storage.address} is damaged, or was deleted`;
+      const revert = `\`holdfast snapshot revert ${storage.address}/${older?.name}\``;
+      const other = older ? `give up its last writes with ${revert}` : 'empty the storage';
+      throw new HoldfastError('corrupt-data', `${text}: put a good copy there, or ${other}`);
     }
     const { file, machine, clusterId } = loaded;
-    const loss = lossOf(file, before);
-    const date = dateOf(this.#context);
-    this.#report(loaded, loss);
-    if (recentCrashes(before, lastEpoch(before), date) > 1) environment.log('error', CRASH_LOOP);
+    const isReverted = before.records.find((one) => one.epoch === file.epoch)?.start === 'revert';
+    this.#report(loaded, isReverted ? 'reverted' : 'none');
     const [owner] = before.records;
-    const { revision, time } = machine.beginHold(this.#gate.goneMs, date, isFinal(loss));
+    const { revision, time } = machine.beginHold(dateOf(this.#context), !isReverted);
     // The bootstrap raises it to the date. This covers a clock that is behind.
-    const index = Math.max(revision, file.index, before.backups[0]?.index ?? 0) + LOST_WRITES;
+    const index = Math.max(revision, file.index) + LOST_WRITES;
     // Clients may have followed a cluster that has left no good backup.
     const last = owner?.clusterId ?? '';
     const ancestors = ancestorsOfRestored(descendsFrom(last, clusterId) ? last : clusterId);
-    const digest = createHash('sha256').update(file.name).digest('hex');
+    const digest = seedDigestOf(file);
     const peers = new Map([[id, OWN_SEED_ADDRESS]]);
     const seed = { digest, ancestors, clusterName, time, id, peers, index: index as Seed['index'] };
     const options = { newStoreId: environment.newId(), operation: 'bootstrap' } as const;
@@ -85,34 +79,34 @@ export class Restorer {
 
   /** See `ReplicaBackups.newerThan`. */
   async newerThan(own: LogPosition | undefined): Promise<Loaded | undefined> {
-    const loaded = await this.#load(own);
-    if (loaded !== undefined) this.#report(loaded, 'unknown');
-    else if (own) this.#gate.beginsWith({ parent: own.clusterId, keptIndex: own.index });
+    const isNewer = ({ term, index }: BackupFile): boolean =>
+      own === undefined || (term - own.term || index - own.index) > 0;
+    const loaded = await this.#load((all) => all.filter(isNewer), own?.clusterId);
+    if (loaded !== undefined) this.#report(loaded, 'recovered');
+    const kept = loaded ? { clusterId: loaded.clusterId, index: loaded.file.index } : own;
+    if (kept) this.#gate.beginsWith({ parent: kept.clusterId, keptIndex: kept.index });
     return loaded;
   }
 
   /**
-   * Loads the newest backup that passes its checks. It waits for a storage that fails, since an
-   * older backup or an empty state would lose writes.
-   * @param own what a survivor has, which only a later state of the same cluster replaces
+   * Loads the first of the chosen backups that passes its checks. It waits for a storage that
+   * fails, since an older backup or an empty state would lose writes.
    */
-  async #load(own?: LogPosition): Promise<Loaded | undefined> {
+  async #load(
+    choose: (backups: readonly BackupFile[]) => readonly BackupFile[],
+    ofCluster?: string,
+  ): Promise<Loaded | undefined> {
     const { storage, attempt, closed } = this.#context;
     const rejected = new Set<string>();
-    const isNewer = ({ term, index }: BackupFile): boolean =>
-      own === undefined || (term - own.term || index - own.index) > 0;
     for (; ; await sleep(this.#context, POLL_MS, closed)) {
       let found: Loaded | Error | undefined;
       const isRead = await attempt('access', closed, async () => {
-        const files = (await storage.catalog(closed)).backups.filter(isNewer);
+        const files = choose((await storage.catalog(closed)).backups);
         for (const file of files.filter(({ name }) => !rejected.has(name))) {
-          found = await this.#read(file, own?.clusterId);
+          found = await this.#read(file, ofCluster);
           if (found !== undefined) return;
           rejected.add(file.name);
         }
-        if (files.length === 0 || own !== undefined) return;
-        const remedy = 'Put a good one there, or delete them to begin without data';
-        throw new HoldfastError('corrupt-data', `all backups are damaged. ${remedy}`);
       });
       if (found instanceof Error) throw found;
       if (isRead) return found;
@@ -152,34 +146,19 @@ export class Restorer {
       const text = `the backup ${file.name} in ${storage.address}`;
       if (!isDamaged)
         return new HoldfastError(code, `${text}: ${messageOf(cause)}. ${TO_GO_BACK}`, { cause });
-      environment.log('error', `${text} is damaged, so an older one is tried: ${messageOf(cause)}`);
+      environment.log('error', `${text} is damaged: ${messageOf(cause)}`);
       return undefined;
     }
   }
 
-  /** Notes in the record and in the log what the cluster begins with. */
-  #report({ file: { name, savedAt, index }, clusterId }: Loaded, loss: Loss): void {
+  /** Logs what the cluster begins with. */
+  #report({ file: { name, savedAt } }: Loaded, loss: Loss): void {
     const { environment, storage } = this.#context;
-    this.#gate.beginsWith({ parent: clusterId, keptIndex: index });
     const age = ageText(dateOf(this.#context) - savedAt);
     const text = `the cluster begins from the backup ${name} in ${storage.address}, ${age} old`;
     const yielded = this.#gate.watch.last?.yielded[0];
-    const isDoubtful = isFinal(loss) && yielded !== undefined;
+    const isDoubtful = loss === 'none' && yielded !== undefined;
     const doubt = `Its cluster has stopped in order, but ${yieldedText(yielded?.name ?? '')}`;
     environment.log('warn', `${text}. ${isDoubtful ? doubt : LOSSES[loss]}`);
   }
-}
-
-/** @param before what the storage has shown before the claim */
-function lossOf(file: BackupFile, before: Look): Loss {
-  const { epoch, index } = file;
-  const owner = before.records.find((one) => one.epoch === epoch);
-  if (owner?.start === 'revert') return 'reverted';
-  const isLast = epoch === lastEpoch(before) && index >= (before.backups[0]?.index ?? 0);
-  if (!file.isFinal || !isLast) return 'unknown';
-  return owner?.isEphemeral === true ? 'none' : 'disks';
-}
-
-function isFinal(loss: Loss): boolean {
-  return loss === 'none' || loss === 'disks';
 }

@@ -14,6 +14,7 @@ import { Problems } from './problems.ts';
 import { recordIn, type OwnerRecord } from './record.ts';
 import type { Look } from './standing.ts';
 import type { BackupStorage } from './storage.ts';
+import { StorageWatch } from './storage-watch.ts';
 import { STALL_MS } from './timed-storage.ts';
 
 export interface Reversion {
@@ -39,10 +40,17 @@ export function revert(
     const problems = new Problems(environment, given.address, () => '');
     const settings = { clusterName, host, maxGrowthBytes: Infinity };
     const base = contextOf(given, settings, environment, problems, signal);
-    const first = await new Gatekeeper(base).watch.look(signal);
+    const watch = new StorageWatch(base);
+    const first = await watch.look(signal);
     // The storage stays with the service's secrets and environment, which this process may lack.
-    const { secrets, rank, platform, environmentId } = first.records[0] ?? recordIn(0, '{}');
-    const gate = new Gatekeeper({ ...base, secrets, rank, platform, environmentId });
+    const {
+      secrets,
+      rank,
+      platform,
+      environmentId,
+      isOfTest: isTest,
+    } = first.records[0] ?? recordIn(0, '{}');
+    const gate = new Gatekeeper({ ...base, secrets, rank, platform, environmentId, isTest }, watch);
     const { decision, look } = await gate.pass(petitionOf(gate, first, environment), signal);
     if (decision.type !== 'begin') throw inUseError(look!);
     const { epoch, clusterId, parent } = look!.records[0]!;
@@ -69,13 +77,13 @@ function petitionOf(gate: Gatekeeper, first: Look, environment: Environment): Pe
   let hasWarned = false;
   const waits = (reason: WaitReason, failure: unknown): void => {
     if (reason === 'storage') throw failure;
-    if (gate.watch.last!.markPrefix !== first.markPrefix) throw inUseError(gate.watch.last!);
+    if (gate.watch.last!.text !== first.text) throw inUseError(gate.watch.last!);
     const wait = `waiting ${SILENCE_MS.empty / 1_000} s to be sure that it has ended`;
     if (!hasWarned) environment.log('warn', `the cluster has saved no final backup: ${wait}`);
     hasWarned = true;
   };
   return {
-    view: () => ({ ...WITHOUT_PEERS, node: 'none', log: undefined }),
+    view: () => ({ ...WITHOUT_PEERS, node: 'none', log: undefined, consent: 'revert' }),
     waits,
     claims: (record) => ({
       ...record,
@@ -85,7 +93,7 @@ function petitionOf(gate: Gatekeeper, first: Look, environment: Environment): Pe
   };
 }
 
-/** Returns an id that descends from the last cluster's. By that, 0.6.0 knows its disk to be old. */
+/** Returns an id that descends from the last cluster's. */
 function successorId({ claim, parent }: OwnerRecord, environment: Environment): string {
   const hash = createHash('sha256').update(claim).digest('hex');
   const bootstrappedAt = Math.floor(1_000 * (environment.date?.() ?? 0));

@@ -13,7 +13,7 @@ import type { Urgency } from './urgency.ts';
 
 /** A node with its state. Both are read at each use, since a reinstall replaces them. */
 export interface BackupSource {
-  readonly node: Pick<RaftNode, 'id' | 'status' | 'appliedIndex' | 'readBarrier'>;
+  readonly node: Pick<RaftNode, 'id' | 'status' | 'appliedIndex' | 'readBarrier' | 'autopilot'>;
   readonly registry: RegistryStateMachine;
 }
 

@@ -1,23 +1,22 @@
 /** Where a log stands among the epochs of a storage. */
 import { isUnrelated, recoveryIn, replaces } from '../base/index.ts';
-import { wasBootstrappedBy, type NodeId } from '../node/index.ts';
+import { grewFrom, wasBootstrappedBy, type NodeId } from '../node/index.ts';
 import type { LogPosition } from '../replica/index.ts';
-import type { BackupFile, Catalog } from './catalog.ts';
-import { ownerOf, type Owner, type OwnerRecord } from './record.ts';
+import { seedDigestOf, type BackupFile, type Catalog } from './catalog.ts';
+import { isUnserved, ownerOf, type Owner, type OwnerRecord } from './record.ts';
+
+/** As long as the identifiers of secrets and environments, which `adopts` takes too. */
+const IDENTIFIER_CHARS = 16;
 
 /** What a storage has shown at one look. */
 export interface Look extends Catalog {
   /** The latest records, the highest first, and that of the newest backup. Epochs are unique. */
   readonly records: readonly OwnerRecord[];
-  /** The name of the present text's marks, without their number. */
-  readonly markPrefix: string;
-  /** How many marks the present text of the highest record has. A heartbeat resets it to 0. */
-  readonly markCount: number;
-  /** Whether that text had marks when this process first looked, as after its restart. */
-  readonly wasMarked: boolean;
+  /** The text of the highest record, which each heartbeat changes. */
+  readonly text: string;
   /** Whether a heartbeat, claim or backup has come since this process first looked. */
   readonly hasChanged: boolean;
-  /** For how long this process has seen that text with these marks, without a failed call. */
+  /** For how long this process has seen that text, without a failed call. */
   readonly watchedMs: number;
 }
 
@@ -33,6 +32,12 @@ export function hasEnded({ records: [top], backups: [newest] }: Look): boolean {
   return newest?.isFinal === true && newest.epoch === top?.epoch;
 }
 
+/** Whether no cluster can have acknowledged a write in an epoch after this one. */
+export function isUnservedSince(look: Look, epoch: number): boolean {
+  const later = look.records.filter((one) => one.epoch > epoch);
+  return later.length === lastEpoch(look) - epoch && later.every(isUnserved);
+}
+
 /** Returns who owns the highest epoch, if anybody does. */
 export function lastOwner({ records: [top] }: Look): Owner | undefined {
   return top && ownerOf(top);
@@ -43,9 +48,12 @@ export function recordOf({ records }: Look, log: Log | undefined): OwnerRecord |
   if (log === undefined) return undefined;
   const named = records.filter(({ clusterId }) => clusterId === log.clusterId);
   if (named.length > 0) return named.find(({ term }) => term <= log.term);
-  return records.find(({ clusterId, replica, parent }) => {
+  return records.find(({ epoch, clusterId, replica, parent }) => {
     if (clusterId !== '' || parent === log.clusterId) return false;
-    return replica === log.bootstrapper || wasBootstrappedBy(log.clusterId, [replica as NodeId]);
+    const isBegunWith = (id: string): boolean => wasBootstrappedBy(id, [replica as NodeId]);
+    // The cluster of this claim has named itself later. Its bootstrapper may recover another.
+    if (records.some((one) => one.epoch > epoch && isBegunWith(one.clusterId))) return false;
+    return replica === log.bootstrapper || isBegunWith(log.clusterId);
   });
 }
 
@@ -68,14 +76,29 @@ export function isOutdated(look: Look, log: Log): boolean {
   if (owner === undefined) return false;
   if (own !== undefined) return owner.epoch > own.epoch;
   // A cluster that a person has restored or recovered has no record yet.
-  return !replaces(log.clusterId, owner.clusterId) || hasLivingSource(look, log);
+  return !replaces(log.clusterId, owner.clusterId) || isOutlived(look, log);
 }
 
-/** Whether the cluster from which this one descends has gone on, which makes this one a copy. */
-function hasLivingSource(look: Look, log: Log): boolean {
-  const { recovery } = recoveryIn(log.clusterId);
-  // A restored cluster is as old as its process. The survivor of a recovery is older.
-  return recovery === undefined ? look.hasChanged : look.backups[0]!.savedAt > recovery.date;
+/** Whether the cluster that a recovery has given up has gone on, which makes this one a copy. */
+function isOutlived(look: Look, log: Log): boolean {
+  return look.backups[0]!.savedAt > (recoveryIn(log.clusterId).recovery?.date ?? Infinity);
+}
+
+/**
+ * Whether the log comes from a person's restore, and would supersede the newest backup. A recovery
+ * of replicas goes on with the history of the backups, and so does a start from the newest.
+ */
+export function isRestoredBeside(look: Look, log: Log): boolean {
+  const owner = newestOwner(look);
+  if (owner === undefined || recordOf(look, log) !== undefined) return false;
+  const isRecovered = recoveryIn(log.clusterId).recovery !== undefined;
+  if (isRecovered || grewFrom(log.clusterId, seedDigestOf(look.backups[0]!))) return false;
+  return replaces(log.clusterId, owner.clusterId);
+}
+
+/** Returns the value of `adopts` that gives up the cluster of the newest backup, or ''. */
+export function ownerIdentifier(look: Look): string {
+  return newestOwner(look)?.clusterId.slice(0, IDENTIFIER_CHARS) ?? '';
 }
 
 /** Whether the log has never had to do with the backups, as at a wrong address. */
@@ -116,11 +139,12 @@ export function addsNothing(look: Look, log: Log): boolean {
 
 /** Whether a later epoch has begun with all acknowledged writes of this outdated log. */
 export function isKept(look: Look, log: Log): boolean {
-  if (log.index === 0) return true;
+  const own = recordOf(look, log);
+  if (log.index === 0 || (own !== undefined && isUnserved(own))) return true;
   const finalIndex = isSavedFinally(look, log) ? finalOf(look, log)!.index : Infinity;
   return look.records.some(({ epoch, clusterId, term, parent, keptIndex }) => {
     if (!look.backups.some((one) => one.epoch === epoch)) return false;
-    // The other of two voters has continued alone.
+    // Under 0.8.0, the other of two voters may have continued alone.
     if (clusterId === log.clusterId) return term > log.term;
     return parent === log.clusterId && keptIndex >= Math.min(log.index, finalIndex);
   });

@@ -1,7 +1,6 @@
 /** Looks at a storage, and measures for how long its owner has been silent. */
-import { createHash } from 'node:crypto';
 import { HoldfastError, messageOf } from '../base/index.ts';
-import { KEEP_NEWEST, markPrefix, ownerName, type Catalog } from './catalog.ts';
+import { KEEP_NEWEST, ownerName, type Catalog } from './catalog.ts';
 import { checkName, sleep, type BackupContext } from './context.ts';
 import { HEARTBEAT_MS, SAME_KEY_MS } from './heartbeat.ts';
 import { recordIn, type OwnerRecord } from './record.ts';
@@ -10,7 +9,6 @@ import type { Look } from './standing.ts';
 const PROBE = 'probe';
 /** A later look does not wait for a proof that has taken this long, since its call may be lost. */
 const SHARED_PROOF_MS = 3_000;
-const HASH_CHARS = 12;
 
 export class StorageWatch {
   /** The last look that has succeeded. */
@@ -20,8 +18,8 @@ export class StorageWatch {
   #heartbeatAtMs = -Infinity;
   /** Defined while the storage is being proved, and once it is. */
   #proof: { readonly done: Promise<void>; readonly sharedUntilMs: number } | undefined;
-  /** The last mark of the owner's present text, and since when it has been the last. */
-  #seen: { readonly mark: string; readonly sinceMs: number } | undefined;
+  /** The present text of the highest record, and since when it has been the same. */
+  #seen: { readonly text: string; readonly sinceMs: number } | undefined;
 
   constructor(context: BackupContext) {
     this.#context = context;
@@ -42,20 +40,14 @@ export class StorageWatch {
     ]);
     const records = epoch === undefined ? [] : [recordIn(epoch, text), ...earlier];
     checkName(this.#context, records[0]?.clusterName ?? '');
-    const hash = createHash('sha256').update(text).digest('hex').slice(0, HASH_CHARS);
-    const prefix = markPrefix(epoch ?? 0, hash);
-    let markCount = 0;
-    while (catalog.marks.includes(prefix + (markCount + 1))) markCount++;
-    const mark = prefix + markCount;
-    this.#seen = seen?.mark === mark ? seen : { mark, sinceMs: environment.now() };
+    this.#seen = seen?.text === text ? seen : { text, sinceMs: environment.now() };
     const watchedMs = Math.max(0, askedAtMs - this.#seen.sinceMs);
     const { last } = this;
     const isSameEpoch = epoch !== undefined && last?.records[0]?.epoch === epoch;
-    if (isSameEpoch && last.markPrefix !== prefix) this.#heartbeatAtMs = askedAtMs;
-    const wasMarked = last ? last.wasMarked && last.markPrefix === prefix : markCount > 0;
-    const found = { ...catalog, records, markPrefix: prefix, markCount, wasMarked, watchedMs };
+    if (isSameEpoch && last.text !== text) this.#heartbeatAtMs = askedAtMs;
+    const found = { ...catalog, records, text, watchedMs };
     const before = last ?? { ...found, hasChanged: false };
-    const isSame = before.markPrefix === prefix && newestName(before) === newestName(found);
+    const isSame = before.text === text && newestName(before) === newestName(found);
     this.last = { ...found, hasChanged: before.hasChanged || !isSame };
     return this.last;
   }
@@ -82,10 +74,8 @@ export class StorageWatch {
     return Promise.all(wanted.slice(1).map(recordOf));
   }
 
-  async #read(epoch: number, signal: AbortSignal): Promise<string> {
-    const chunks: Uint8Array[] = [];
-    await this.#context.storage.read(ownerName(epoch), (chunk) => chunks.push(chunk), signal);
-    return Buffer.concat(chunks).toString();
+  #read(epoch: number, signal: AbortSignal): Promise<string> {
+    return this.#context.storage.readText(ownerName(epoch), signal);
   }
 
   #proved(): Promise<void> {

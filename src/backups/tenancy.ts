@@ -8,7 +8,7 @@ import { isHeldElsewhere, type Log, type Look } from './standing.ts';
 const TEXTS_OF_LIVING_HOLDER = 3;
 
 export type Tenancy =
-  /** `texts` identifies each text of another holder's record that this process has seen. */
+  /** `texts` has each text of another holder's record that this process has seen. */
   | { readonly type: 'unproved'; readonly texts: readonly string[] }
   /** Both are final. An `owner` has sent heartbeats itself. */
   | { readonly type: 'owner' | 'copy' };
@@ -17,6 +17,6 @@ export const UNPROVED: Tenancy = { type: 'unproved', texts: [] };
 
 export function tenancyAfter(tenancy: Tenancy, look: Look, log: Log): Tenancy {
   if (tenancy.type !== 'unproved' || !isHeldElsewhere(look, log)) return tenancy;
-  const texts = [...new Set([...tenancy.texts, look.markPrefix])];
+  const texts = [...new Set([...tenancy.texts, look.text])];
   return texts.length < TEXTS_OF_LIVING_HOLDER ? { type: 'unproved', texts } : { type: 'copy' };
 }

@@ -6,7 +6,7 @@ import { sleep, within, type BackupContext } from './context.ts';
 import { isOutsider, SILENCE_MS, type WaitReason } from './gate.ts';
 import type { Gatekeeper, Outcome } from './gatekeeper.ts';
 import { HEARTBEAT_MS } from './heartbeat.ts';
-import { outsiderError, TWO_CLUSTERS } from './messages.ts';
+import { outsiderError, revertText, TWO_CLUSTERS } from './messages.ts';
 import { logOf, Saver, type BackupSource } from './saver.ts';
 import type { Look } from './standing.ts';
 import { keepReplaced } from './upload.ts';
@@ -26,6 +26,8 @@ export interface Admission {
 }
 
 export class Tenure {
+  /** Why this cluster does not own the storage; undefined once it does. */
+  waitsFor: WaitReason | undefined;
   readonly #context: BackupContext;
   readonly #gate: Gatekeeper;
   readonly #source: BackupSource;
@@ -42,8 +44,18 @@ export class Tenure {
     this.#gate = gate;
     this.#source = source;
     this.#saver = new Saver(context, source, () =>
-      gate.heartbeat.isRecorded ? this.#epoch : undefined,
+      gate.heartbeat.isRecorded && !this.#isUnwritten ? this.#epoch : undefined,
     );
+  }
+
+  /**
+   * Whether this cluster has begun on the unused storage, and still rejects writes. Discovery may
+   * have hidden another, whose data an empty backup would seem to replace.
+   */
+  get #isUnwritten(): boolean {
+    const { backups = [], records = [] } = this.#gate.watch.last ?? {};
+    const hasBegun = backups.length === 0 && records.some(({ start }) => start === 'begin');
+    return hasBegun && this.#source.node.autopilot?.lacksVoters === true;
   }
 
   status(): Pick<BackupStatus, 'savedAt' | 'lagMs' | 'otherCluster'> {
@@ -63,9 +75,8 @@ export class Tenure {
     signal: AbortSignal,
   ): Promise<void> {
     const { node } = this.#source;
-    const { lastIndex, role, term } = node.status();
-    const index = role === 'stopped' ? node.appliedIndex : lastIndex;
-    while (node.appliedIndex < index) await sleep(this.#context, POLL_MS, signal);
+    const { term } = node.status();
+    await this.#applied(signal);
     const view = (): GateView => ({
       ...WITHOUT_PEERS,
       node: 'stopping',
@@ -79,6 +90,20 @@ export class Tenure {
       throw new HoldfastError('not-leader', 'the leader has changed');
   }
 
+  async #applied(signal: AbortSignal): Promise<void> {
+    const { node } = this.#source;
+    const { lastIndex, role } = node.status();
+    const index = role === 'stopped' ? node.appliedIndex : lastIndex;
+    while (node.appliedIndex < index) await sleep(this.#context, POLL_MS, signal);
+  }
+
+  /** Lets every later leader know that a final backup may exist. */
+  async #closeSeal(signal: AbortSignal): Promise<void> {
+    const { node } = this.#source;
+    while (node.autopilot?.setSeal('closed') === false) await sleep(this.#context, POLL_MS, signal);
+    await this.#applied(signal);
+  }
+
   async #ownAndSave(isFinal: boolean, view: () => GateView, signal: AbortSignal): Promise<void> {
     const waits = async (reason: WaitReason, failure: unknown): Promise<void> => {
       this.#waits(reason, failure);
@@ -87,12 +112,13 @@ export class Tenure {
       this.#aside ??= await this.#saver.saveYielded(signal);
     };
     const { decision, look } = await this.#gate.pass({ view, waits }, signal);
-    if (decision.type === 'ended') return;
+    if (decision.type === 'ended' || this.#isUnwritten) return;
     const owning = this.#own(look!, signal);
     // The next holder of the store must not take these heartbeats for those of a living source.
     this.#gate.heartbeat.amend({ holder: '' });
     await owning;
     while (!this.#gate.heartbeat.isRecorded) await sleep(this.#context, POLL_MS, signal);
+    if (isFinal) await this.#closeSeal(signal);
     await this.#saver.save(this.#epoch!, isFinal, signal);
     if (this.#aside !== undefined) await this.#context.storage.delete(this.#aside, signal);
   }
@@ -102,7 +128,7 @@ export class Tenure {
       ...WITHOUT_PEERS,
       node: admission.isAdmitted() ? 'serving' : 'sealed',
       log: logOf(this.#source),
-      mayRecover: this.#gate.host?.mayRecover() === true,
+      seal: this.#source.node.autopilot?.seal,
     });
     const waits = async (reason: WaitReason, failure: unknown): Promise<void> => {
       this.#waits(reason, failure);
@@ -117,7 +143,6 @@ export class Tenure {
       if (mayServe) admission.admit();
       const look = mayServe ? outcome.look : undefined;
       if (look !== undefined) await this.#own(look, signal);
-      if (look !== undefined) this.#deleteOldMarks(look, signal).catch(() => undefined);
       await sleep(this.#context, look === undefined ? RETRY_MS : HEARTBEAT_MS, signal);
     }
   }
@@ -126,6 +151,7 @@ export class Tenure {
     this.#gate.hold(look, logOf(this.#source).clusterId, signal);
     await keepReplaced(this.#context, look, signal);
     this.#epoch = look.records[0]!.epoch;
+    this.waitsFor = undefined;
     this.#behindSinceMs = Infinity;
     this.#otherCluster = '';
     this.#saver.found(look.backups[0]);
@@ -135,12 +161,16 @@ export class Tenure {
   #waits(reason: WaitReason, failure: unknown): void {
     const { environment, storage, report } = this.#context;
     this.#epoch = undefined;
+    this.waitsFor = reason;
     if (reason === 'storage') return report('access', failure);
     this.#gate.heartbeat.release();
     if (reason === 'deposed') return report('own', deposedError());
     this.#behindSinceMs = Math.min(this.#behindSinceMs, environment.now());
     if (reason === 'owner' && environment.now() - this.#behindSinceMs < RIVAL_MS) return;
     const look = this.#gate.watch.last!;
+    if (reason === 'revert') {
+      return report('own', new HoldfastError('wrong-cluster', revertText(storage.address, look)));
+    }
     const other = `another cluster, last seen on ${look.records[0]?.host}`;
     this.#otherCluster = `${storage.address} belongs to ${other}`;
     const harm = 'the two share neither data nor locks, and this one saves no backups';
@@ -161,12 +191,6 @@ export class Tenure {
     const { node } = this.#source;
     const error = await new Promise((resolve) => node.readBarrier('linearizable', resolve));
     return error === undefined && node.status().role === 'leader';
-  }
-
-  async #deleteOldMarks({ marks, markPrefix }: Look, signal: AbortSignal): Promise<void> {
-    for (const name of marks) {
-      if (!name.startsWith(markPrefix)) await this.#context.storage.delete(name, signal);
-    }
   }
 }
 

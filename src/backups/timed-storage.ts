@@ -56,6 +56,12 @@ export class TimedStorage {
     return this.#call(name.endsWith('.gz') ? 'download' : 'read', signal, read, stallMs);
   }
 
+  async readText(name: string, signal: AbortSignal): Promise<string> {
+    const chunks: Uint8Array[] = [];
+    await this.read(name, (chunk) => chunks.push(chunk), signal);
+    return Buffer.concat(chunks).toString();
+  }
+
   /** @param stallMs for a large file */
   write(
     name: string,

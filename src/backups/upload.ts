@@ -28,7 +28,7 @@ export async function upload(
   signal: AbortSignal,
 ): Promise<void> {
   const { environment, storage, clusterName, maxGrowthBytes } = context;
-  const { revision, time, changedBytes } = registry.view;
+  const { revision, time: clusterTime, changedBytes } = registry.view;
   const snapshot = registry.liveSnapshot();
   // Closing a generator that has not started would not release the snapshot.
   let next = snapshot.next();
@@ -46,7 +46,7 @@ export async function upload(
       throw new HoldfastError('overrun', 'the state has changed by maxBackupGrowthBytes meanwhile');
     }
   }
-  const origin = { clusterName, ...position, revision, time, savedAt: dateOf(context) };
+  const origin = { clusterName, ...position, revision, clusterTime, savedAt: dateOf(context) };
   const stallMs = registry.liveSnapshotBytes < MIB ? undefined : STALL_MS;
   try {
     await storage.write(name, encodeBackup(origin, chunks()), signal, stallMs);

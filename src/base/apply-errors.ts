@@ -1,6 +1,7 @@
 /** Classifies an exception from `apply`: either the command is rejected, or this node stops. */
 import { isMadeByPlatform } from './error-origin.ts';
 import { HoldfastError } from './errors.ts';
+import { isLocalSqliteError } from './sqlite-errors.ts';
 
 /** The properties that show where an exception comes from. Any value can be thrown. */
 interface Thrown {
@@ -70,6 +71,15 @@ export function comesFromProcess(error: unknown): boolean {
     error,
     (one) => sqliteLacksMemory(one) || (describesProcess(one) && isMadeByPlatform(one)),
   );
+}
+
+/**
+ * Whether SQLite failed for a reason other than the statement and the data. A program can build
+ * some of these errors from a command, so ask only for a machine that may have a database: not for
+ * those beside the registry, which take commands from network clients.
+ */
+export function comesFromDatabase(error: unknown): boolean {
+  return someCause(error, (one) => isLocalSqliteError(classOf(one), one));
 }
 
 /**

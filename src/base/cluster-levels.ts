@@ -5,10 +5,10 @@
  */
 
 /** This release; the same as `version` in package.json. */
-export const RELEASE = '0.8.0';
+export const RELEASE = '0.9.0';
 
 /** The first release that supports each level, from level 1 on. */
-const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'];
+const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.9.0'];
 
 /**
  * Every format and rule that came after the first release, with the level that brings it. Add one
@@ -41,8 +41,6 @@ const FEATURES = {
   leaderNotes: 3,
   /** The dates of changes are in the state, so they stay the same after restarts and restores. */
   storedDates: 3,
-  /** Members respond to an `EntryQuery`. */
-  entryQueries: 3,
   /** The membership has one election timeout for all nodes. */
   sharedElectionTimeout: 3,
   /** Sessions have lease ids, and may last for years without a renewal. */
@@ -161,6 +159,21 @@ const FEATURES = {
   untracedDates: 7,
   /** A run whose process is killed after it has announced its stop counts as no attempt. */
   killedDrains: 7,
+
+  /** The membership shows whether replicas may have saved a final backup. */
+  loggedSeal: 8,
+  /** The initial members of a cluster without a seed can begin its log at the date. */
+  datedBootstrap: 8,
+  /** Every member notes whether its machine saves `appliedIndex`, so a start can trust that. */
+  trustedIndex: 8,
+  /** A transaction can compare and sort values as the numbers that `increment` reads. */
+  numericValues: 8,
+  /** A finished job has an error if its result could not be kept. */
+  resultErrors: 8,
+  /** `apply` rejects a schedule with an unknown time zone, or with a rule that has no date. */
+  runnableSchedules: 8,
+  /** In `apply`, arithmetic with a record throws, and in a template a record is its text. */
+  strictRecords: 8,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

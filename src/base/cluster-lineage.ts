@@ -6,7 +6,8 @@
  *     HASH-SEED-MEMBERS                            restored by a release before 0.4.0
  *     HASH-SEED-INDEX.PARENT.GRANDPARENT-MEMBERS   restored
  *
- * `INDEX` is the first log index in base 36. Each ancestor is the beginning of its own `HASH`.
+ * `INDEX` is the first log index in base 36. Each ancestor is the beginning of its own `HASH`, or
+ * of the `SEED` of a backup that the option `restore` has named.
  */
 
 /** The `SEED` of a cluster that the command `recover` has made from a running replica. */
@@ -44,6 +45,21 @@ export function ancestorsOfRestored(clusterId: string): readonly string[] {
   const [parent] = FINGERPRINT.exec(clusterId) ?? [];
   if (parent === undefined) return [];
   return [parent, ...lineageOf(clusterId).ancestors].slice(0, MAX_ANCESTORS);
+}
+
+/**
+ * Returns the ancestors of a cluster that begins from the option `restore`. They name the backup
+ * too, so that later clusters still show where their data come from.
+ * @param digest that of the restored state
+ */
+export function withBackup(ancestors: readonly string[], digest: string): readonly string[] {
+  return ancestors.toSpliced(1, 0, FINGERPRINT.exec(digest)![0]).slice(0, MAX_ANCESTORS);
+}
+
+/** Whether a cluster, or one that it descends from, began with the state that has this digest. */
+export function isRestoredFrom(clusterId: string, digest: string): boolean {
+  const [, seed = ''] = clusterId.split('-');
+  return (hasSeed(clusterId) && digest.startsWith(seed)) || descendsFrom(clusterId, digest);
 }
 
 /** Whether a cluster was restored from another one, directly or through others. */

@@ -1,10 +1,6 @@
-/** `Buffer.prototype.copy` of Node.js, which works on any `Uint8Array`. */
-interface NativeCopy {
-  copy(this: Uint8Array, target: Uint8Array, at: number): number;
-}
+import { nodeBuffer } from './node-buffer.ts';
 
-const native = (globalThis as { readonly Buffer?: { readonly prototype: NativeCopy } }).Buffer
-  ?.prototype;
+const native = nodeBuffer.Buffer.prototype;
 /** The fewest bytes that are copied with `Buffer.prototype.copy`. Below that, `set` is faster. */
 const MIN_NATIVE = 512;
 
@@ -13,6 +9,6 @@ const MIN_NATIVE = 512;
  * `SharedArrayBuffer`, V8 may copy byte by byte, which takes many times as long.
  */
 export function copyBytes(source: Uint8Array, target: Uint8Array, at: number): void {
-  if (source.length < MIN_NATIVE || native === undefined) target.set(source, at);
+  if (source.length < MIN_NATIVE) target.set(source, at);
   else native.copy.call(source, target, at);
 }

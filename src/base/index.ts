@@ -15,10 +15,12 @@ export {
   RECOVERED_SEED,
   replaces,
   isRecovered,
+  isRestoredFrom,
   isUnrelated,
   wasRecoveredFrom,
   formatLineage,
   lineageOf,
+  withBackup,
 } from './cluster-lineage.ts';
 export type { Consistency } from './consistency.ts';
 export { copyBytes } from './copy-bytes.ts';
@@ -46,7 +48,7 @@ export * from './printable.ts';
 export * from './options.ts';
 export * from './parsed-phrases.ts';
 export { allocateShortLived } from './slab.ts';
-export { comesFromProcess, isRejection } from './apply-errors.ts';
+export { comesFromDatabase, comesFromProcess, isRejection } from './apply-errors.ts';
 export * from './recovery.ts';
 export * from './replica-status.ts';
 export * from './setting-table.ts';

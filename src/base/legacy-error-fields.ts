@@ -1,6 +1,6 @@
 /**
- * Derives the fields of an error from its message. Releases before 0.4.0, clusters below level 4
- * and the rejection of a hello send no fields. No other module parses Holdfast's error messages.
+ * Derives the fields of an error from its message. Clusters below level 4 and the rejection of a
+ * hello send no fields. No other module parses Holdfast's error messages.
  *
  * The texts here are those of released versions, so they never change. Each pattern has to match
  * the whole message of an error with its code. A quoted key may contain any of these texts, but the

@@ -68,7 +68,7 @@ export function nearestName(name: string, known: readonly string[]): string | un
 }
 
 /** The edit distance: insertions, deletions, substitutions and transpositions (Damerau, 1964). */
-function editsBetween(a: string, b: string): number {
+export function editsBetween(a: string, b: string): number {
   let [beforeLast, last] = [[] as number[], Array.from({ length: b.length + 1 }, (_, j) => j)];
   for (let i = 1; i <= a.length; i++) {
     const row = [i];

@@ -59,3 +59,18 @@ export interface ReplicaStatus {
 export function isReplicaReady({ waitsFor }: Pick<ReplicaStatus, 'waitsFor'>): boolean {
   return waitsFor === '';
 }
+
+/**
+ * Whether a cluster rejects writes, since one disk alone would have them. A new or recovered
+ * cluster has a sole voter until all wanted voters have the data.
+ */
+export function lacksVoters(voters: number, wantedVoters: number): boolean {
+  return voters === 1 && wantedVoters > 1;
+}
+
+export function describeFewVoters(wantedVoters: number): string {
+  const remedy =
+    'start more replicas, or give all of them HOLDFAST_VOTERS=1. If the others start only once ' +
+    'this one has written, set that for the first deploy, and remove it with the next';
+  return `the cluster accepts no write before it has ${wantedVoters} voters: ${remedy}`;
+}

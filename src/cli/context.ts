@@ -2,14 +2,19 @@
 import type { Command } from 'commander';
 import type { ConnectOptions, Discover, HoldfastClient } from '../client/index.ts';
 import { HoldfastError, parseAddresses, parseDiscover } from '../base/index.ts';
-import { withoutLogin } from './cluster-status.ts';
+import { withoutLogin } from './status/cluster-status.ts';
 import { usageError } from './exit.ts';
-import { readLogin, withLoginOptions } from './login.ts';
+import { readLogin, withLoginOptions } from './logins/login.ts';
 import { durationOption, numberOption } from './option-values.ts';
 import { type Format, parseFormat } from './output.ts';
 import { pathInVariable } from './paths.ts';
 import { projectService } from './project-service.ts';
-import { errorWithFileNames, readTlsFiles, withFileNames, type TlsFlags } from './tls-files.ts';
+import {
+  errorWithFileNames,
+  readTlsFiles,
+  withFileNames,
+  type TlsFlags,
+} from './logins/tls-files.ts';
 
 export { durationOption, numberOption, ttlOption } from './option-values.ts';
 
@@ -129,15 +134,8 @@ async function clientTls(flags: GlobalFlags): Promise<ConnectOptions['tls']> {
   const texts = await readTlsFiles(files);
   const serverName = flags.tlsServerName ?? process.env['HOLDFAST_TLS_SERVER_NAME'];
   const tls = serverName ? { ...texts, serverName } : texts;
-  const { loadTls, secretFromVariables, secretInFile, secretTls } =
-    await import('../protocol/index.ts');
-  const secret =
-    flags.secretFile === undefined
-      ? secretFromVariables({
-          HOLDFAST_SECRET: process.env['HOLDFAST_SECRET'],
-          HOLDFAST_SECRET_FILE: pathInVariable('HOLDFAST_SECRET_FILE'),
-        })
-      : secretInFile(flags.secretFile, '--secret-file');
+  const { loadTls, secretTls } = await import('./logins/credentials.ts');
+  const secret = await givenSecret(flags);
   if (secret !== undefined) return secretTls({ secret, tls });
   try {
     if (tls !== undefined) loadTls(tls);
@@ -145,6 +143,16 @@ async function clientTls(flags: GlobalFlags): Promise<ConnectOptions['tls']> {
   } catch (error) {
     throw errorWithFileNames(error, files);
   }
+}
+
+/** Reads the secret from `--secret-file`, or else from the variables. */
+export async function givenSecret({ secretFile }: GlobalFlags): Promise<string | undefined> {
+  const { secretFromVariables, secretInFile } = await import('./logins/credentials.ts');
+  if (secretFile !== undefined) return secretInFile(secretFile, '--secret-file');
+  return secretFromVariables({
+    HOLDFAST_SECRET: process.env['HOLDFAST_SECRET'],
+    HOLDFAST_SECRET_FILE: pathInVariable('HOLDFAST_SECRET_FILE'),
+  });
 }
 
 /** The option `--session` of commands that act for a session. */
@@ -248,4 +256,9 @@ export async function clientTarget(
   const name = nameOf(command);
   const target = { endpoints, requestTimeout, name, ...(tls === undefined ? {} : { tls }) };
   return { options, target };
+}
+
+/** Returns the name of the service whose running replicas a command addresses. */
+export function clusterNameOf({ cluster }: { readonly cluster?: string | undefined }): string {
+  return cluster ?? (process.env['HOLDFAST_CLUSTER'] || 'holdfast');
 }

@@ -2,6 +2,7 @@
 import { constants } from 'node:os';
 import { HoldfastError, oneLine, printableJson, messageOf } from '../base/index.ts';
 import type { ErrorCode } from '../base/index.ts';
+import { faultsOf } from '../client/link/dial-faults.ts';
 
 /** Exit codes that scripts may rely on. */
 export const EXIT = {
@@ -71,7 +72,7 @@ const USAGE_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ]);
 
 export const CHECK_NODES = 'check the endpoints, and that the nodes run';
-const NOBODY_AT_DEFAULT = 'ECONNREFUSED 127.0.0.1:7400';
+const DEFAULT_ADDRESSES: ReadonlySet<string> = new Set(['127.0.0.1:7400', 'localhost:7400']);
 const FIND_SERVICE = 'to reach a service, set its HOLDFAST_DATA or HOLDFAST_DISCOVER here too';
 
 /** Advice appended to an error's message, by error code. */
@@ -97,8 +98,10 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
 const EXPIRED = 'renew the certificate, or replace the CA, that has expired';
 const OWN_DATA = 'or give this node a directory of its own with --data';
 
-function adviceFor({ code, fields, message }: HoldfastError, command?: string): string | undefined {
-  if (code === 'wrong-certificate' && message.includes('HOLDFAST_SECRET')) return undefined;
+function adviceFor(error: HoldfastError, command?: string): string | undefined {
+  const { code, fields } = error;
+  const isAboutSecret = faultsOf(error)?.some(({ fault }) => fault === 'secret') === true;
+  if (code === 'wrong-certificate' && isAboutSecret) return undefined;
   if (code === 'data-in-use' && command === 'serve') return OWN_DATA;
   // Add no advice for a client that has not logged in: the error's message already says to log in.
   if (fields?.reason === 'anonymous') return undefined;
@@ -153,14 +156,18 @@ function wordsOf(error: unknown, command?: string): string {
     return named ? `${error.code}: ${error.message}` : error.message;
   }
   if (!(error instanceof HoldfastError)) return messageOf(error);
-  const parts = [`${error.code}: ${error.message.replace('raise `timeout`', 'raise --timeout')}`];
+  const parts = [`${error.code}: ${error.message.replaceAll('`timeout`', '--timeout')}`];
   if (error.outcome === 'unknown') {
     parts.push('the write may have been applied, or may still be: retry only if it is idempotent');
   }
   const advice = adviceFor(error, command);
-  // The client library ends this message with a remedy that fits its reasons.
-  const hasRemedy = error.message.startsWith('no endpoint reached');
+  const faults = faultsOf(error);
+  // The client library ends this message with a remedy that fits its faults.
+  const hasRemedy = error.code === 'connection-lost' && faults !== undefined;
   if (advice !== undefined && !hasRemedy && !error.message.endsWith(advice)) parts.push(advice);
-  if (error.message.includes(NOBODY_AT_DEFAULT)) parts.push(FIND_SERVICE);
+  if (
+    faults?.some(({ address, fault }) => fault === 'no-listener' && DEFAULT_ADDRESSES.has(address))
+  )
+    parts.push(FIND_SERVICE);
   return parts.map((part) => part.replace(/[\s.]+$/, '')).join('; ');
 }

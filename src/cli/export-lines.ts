@@ -1,10 +1,13 @@
-/** The formats that `export` writes. `import` reads them all, except the one for spreadsheets. */
+/** The formats that `export` writes. `import` reads them all. */
 import { printableJson } from '../base/index.ts';
 import type { RegistryRecord } from '../client/index.ts';
-import { isPlainLine } from './import/format.ts';
+import { beginsJson } from './import/format.ts';
+import { doubtAbout } from './import/lines.ts';
+import { FIELDS } from './import/record.ts';
+import { ESCAPED, escaped } from './import/spreadsheet-text.ts';
 import { valueText } from './output.ts';
 
-export type ExportFormat = 'jsonl' | 'tsv' | 'csv' | 'spreadsheet';
+export type ExportFormat = 'jsonl' | 'tsv' | 'csv';
 
 export type ExportedRecord = Pick<RegistryRecord, 'key' | 'keyBytes' | 'value' | 'ttlMs'>;
 
@@ -29,13 +32,10 @@ function exported({ keyBytes, value, ttlMs }: ExportedRecord): Exported {
   };
 }
 
-const COLUMNS = ['key', 'value', 'keyEncoding', 'valueEncoding', 'ttlMs'] as const;
-
-/** Returns the header line of the CSV formats; '' for other formats. */
+/** Returns the header line of CSV; '' for other formats. */
 export function exportHead(format: ExportFormat): string {
-  if (format === 'csv') return `${COLUMNS.join(',')}\r\n`;
   // Without a byte order mark, Excel reads the file in the machine's code page.
-  return format === 'spreadsheet' ? `\ufeff${COLUMNS.join(',')}\r\n` : '';
+  return format === 'csv' ? `\ufeff${FIELDS.join(',')}\r\n` : '';
 }
 
 /** A record with its line end, or undefined when this format cannot hold it. */
@@ -46,14 +46,12 @@ export function exportLine(
 ): string | undefined {
   const fields = exported(record);
   if (format === 'jsonl') return `${printableJson(JSON.stringify(fields))}\n`;
-  if (format === 'tsv') return tsvLine(fields, isFirst);
-  const cells = COLUMNS.map((name) => String(fields[name] ?? ''));
-  return `${cells.map(format === 'csv' ? csvCell : textCell).join(',')}\r\n`;
+  return format === 'tsv' ? tsvLine(fields, isFirst) : csvLine(fields);
 }
 
 /**
  * Returns the line `key TAB value`, unescaped and without the TTL; undefined if `import` would
- * misread it.
+ * misread or reject it.
  */
 function tsvLine(
   { key, value, keyEncoding, valueEncoding }: Exported,
@@ -61,27 +59,20 @@ function tsvLine(
 ): string | undefined {
   const line = `${key}\t${value}`;
   const isText = keyEncoding === undefined && valueEncoding === undefined;
-  const isLine = !/[\t\r\n]/.test(key) && !/[\r\n]/.test(value) && line.trim() !== '';
-  return isText && isLine && !key.startsWith('\ufeff') && isPlainLine(line, isFirst)
-    ? `${line}\n`
-    : undefined;
+  const isLine = !/^\ufeff|[\t\r\n]/.test(key) && !/[\r\n]/.test(value) && line.trim() !== '';
+  const isClear = doubtAbout(line, isFirst) === undefined && !(isFirst && beginsJson(line));
+  return isText && isLine && isClear ? `${line}\n` : undefined;
 }
 
-function csvCell(text: string): string {
-  return /[",;\t\r\n]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+function csvLine(fields: Exported): string {
+  const [key, keyEncoding] = textCell(fields.key, fields.keyEncoding);
+  const [value, valueEncoding] = textCell(fields.value, fields.valueEncoding);
+  return `${[key, value, keyEncoding, valueEncoding, fields.ttlMs ?? ''].join(',')}\r\n`;
 }
 
-/** Characters that may end a cell, depending on the spreadsheet's locale. */
-const ANY_SEPARATOR = /([;\t\r\n])/;
-/**
- * Matches text that a spreadsheet would run as a formula. The four escapes are the full-width forms
- * of `=+-@`, which Japanese spreadsheets also accept.
- */
-const FORMULA = /^[\s"']*[=+\-@\uff1d\uff0b\uff0d\uff20]/;
-
-/** A cell that a spreadsheet shows as text: an apostrophe escapes what would be a formula. */
-function textCell(text: string): string {
-  const parts = text.split(ANY_SEPARATOR);
-  const safe = parts.map((part) => (FORMULA.test(part) ? `'${part}` : part)).join('');
-  return csvCell(/^[\t\r\n]/.test(safe) ? `'${safe}` : safe);
+/** Returns a cell that stays text in a spreadsheet, and the cell for its encoding. */
+function textCell(text: string, encoding: string | undefined): [cell: string, encoding: string] {
+  const safe = escaped(text);
+  const cell = /[",;\t\r\n]|^\s|\s$/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
+  return [cell, encoding ?? (safe === text ? '' : ESCAPED)];
 }

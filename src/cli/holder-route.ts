@@ -2,12 +2,12 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { holderSocket, socketTo, type Holder } from '../log-store/lock/holder-file.ts';
-import { routeThroughSocket, withShortPath } from '../protocol/index.ts';
+import { setRoute, withShortPath } from '../protocol/index.ts';
 
 /** Returns whether the holder lives, and lets a command reach it by its address. */
 export async function routeToHolder(data: string, holder: Holder): Promise<boolean> {
   const socket = socketTo(data, holder);
-  routeThroughSocket(holder.address, socket);
+  setRoute(holder.address, { socketPath: socket, portKey: holder.portKey });
   // The pid of another container means nothing here, even if the two share a network.
   return (socket === undefined && hasProcess(holder.pid)) || (await accepts(holderSocket(data)));
 }

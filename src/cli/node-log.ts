@@ -1,7 +1,7 @@
 /** The log of a node on stdout: a line of text or a JSON object for each event. */
 import { LOG_LEVELS, oneLine, printableJson, type LogLevel } from '../base/index.ts';
-import { LogOutput } from './broken-output.ts';
-import { nonblockingTerminal } from './nonblocking-terminal.ts';
+import { LogOutput } from './streams/broken-output.ts';
+import { nonblockingTerminal } from './streams/nonblocking-terminal.ts';
 
 export interface NodeLogOptions {
   readonly node: string;

@@ -94,11 +94,11 @@ export function recordJson(record: RegistryRecord): Record<string, unknown> {
     modRevision: record.modRevision,
     version: record.version,
     session: record.session ?? null,
-    expiresAt: record.expiresAt ?? null,
+    expiresAt: record.untilClusterTime ?? null,
     ttlMs: record.ttlMs === undefined ? null : Math.round(record.ttlMs),
     lock: record.lock ?? null,
     node: record.node,
-    time: record.time,
+    time: record.clusterTime,
   };
 }
 
@@ -189,7 +189,7 @@ export const RECORD_COLUMNS = [
 ] as const;
 
 export function recordRow(record: RegistryRecord): Row {
-  const { key, value, modRevision, version, session, expiresAt, lock } = record;
+  const { key, value, modRevision, version, session, untilClusterTime: expiresAt, lock } = record;
   return [
     key,
     valueAsText(value),

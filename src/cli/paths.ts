@@ -1,35 +1,31 @@
 /** Expands the paths in flags, arguments, variables and settings as a shell would. */
 import type { Command } from 'commander';
+import { messageOf } from '../base/index.ts';
 import { takesPath } from '../settings/table.ts';
-import { expandPath, findShellSyntax } from '../system/typed-path.ts';
+import { expandPath } from '../system/typed-path.ts';
 import { usageError } from './exit.ts';
 
-type Warn = (text: string) => void;
-
-const toStderr: Warn = (text) => void process.stderr.write(`warning: ${text}\n`);
-
 /**
- * `expandPath` for a command, which fails where a shell would be needed.
- * @throws ExitError if the path cannot be expanded
+ * `expandPath` for a command.
+ * @throws ExitError if the path cannot be expanded, or may mean two places
  */
-export function expandedPath(origin: string, path: string, warn: Warn = toStderr): string {
-  const expanded = expandPath(origin, path, warn);
-  if (expanded !== undefined) return expanded;
-  const { description } = findShellSyntax(path)!;
-  const remedy = 'write the plain path (such a name is taken literally only if it exists)';
-  throw usageError(`${origin}: ${description}, which cannot be resolved here: ${remedy}`);
+export function expandedPath(origin: string, path: string): string {
+  try {
+    return expandPath(origin, path);
+  } catch (error) {
+    throw usageError(messageOf(error));
+  }
 }
 
 /** The path in an environment variable. An empty variable counts as one that is not set. */
-export function pathInVariable(name: string, warn?: Warn): string | undefined {
+export function pathInVariable(name: string): string | undefined {
   const path = process.env[name] ?? '';
-  return path.trim() === '' ? undefined : expandedPath(name, path, warn);
+  return path.trim() === '' ? undefined : expandedPath(name, path);
 }
 
 /** Applies `expandedPath` to the path options and arguments of a command that is about to run. */
 export function resolvePaths(command: Command): void {
-  // For commands with `--config`, `loadConfig` expands the paths of all sources and collects the
-  // warnings.
+  // For commands with `--config`, `loadConfig` expands the paths of all sources.
   if (command.options.some(({ long }) => long === '--config')) return;
   for (let one: Command | null = command; one !== null; one = one.parent) {
     for (const option of one.options.filter(({ flags }) => takesPath(flags))) {

@@ -1,6 +1,9 @@
 /** The `holdfast` program with all its commands. */
 import { readFileSync } from 'node:fs';
 import { Command } from 'commander';
+import { checkSpelling } from '../settings/spelling.ts';
+import { FLAG_NAMES, OTHER_VARIABLES } from '../settings/table.ts';
+import { ownVariables, variableOf } from '../settings/variable-names.ts';
 import { addAccessCommands } from './commands/access.ts';
 import { addChangesCommand } from './commands/changes.ts';
 import { addChangeStoreCommand } from './commands/change-store.ts';
@@ -12,6 +15,7 @@ import { addExportCommand } from './commands/export.ts';
 import { addImportCommand } from './commands/import.ts';
 import { addJobCommands } from './commands/jobs.ts';
 import { addKeyCommands } from './commands/keys.ts';
+import { addDumpCommand } from './commands/dump.ts';
 import { addElectCommand } from './commands/elect.ts';
 import { addLevelCommands } from './commands/level.ts';
 import { addLogLevelCommand } from './commands/log-level.ts';
@@ -19,9 +23,11 @@ import { addLockListCommands } from './commands/locks-list.ts';
 import { addLockCommands } from './commands/locks.ts';
 import { addMachineCommands } from './commands/machines.ts';
 import { addMapCommands } from './commands/map.ts';
+import { addMetricsTokenCommand } from './commands/metrics-token.ts';
 import { addPageCommand } from './commands/page.ts';
 import { addQuotaCommands } from './commands/quotas.ts';
 import { addRoleCommands } from './commands/roles.ts';
+import { addInitCommand } from './commands/init.ts';
 import { addServeCommand } from './commands/serve.ts';
 import { addRecoverCommand } from './commands/recover.ts';
 import { addSnapshotCommands } from './commands/snapshot.ts';
@@ -49,15 +55,23 @@ const GROUPS: Readonly<Record<string, readonly ((program: Command) => void)[]>> 
     addSessionCommands,
   ],
   'Jobs and shared state:': [addJobCommands, addMapCommands, addTableCommands, addMachineCommands],
-  'Run a cluster:': [addServeCommand, addConfigCommand, addClusterCommands, addLevelCommands],
+  'Run a cluster:': [
+    addServeCommand,
+    addInitCommand,
+    addConfigCommand,
+    addClusterCommands,
+    addLevelCommands,
+  ],
   'Users and permissions:': [addAccessCommands, addUserCommands, addRoleCommands, addQuotaCommands],
   'Back up and restore:': [addSnapshotCommands, addRecoverCommand],
   'Move data:': [addImportCommand, addExportCommand, addChangeStoreCommand],
   'Diagnose:': [
     addStatusCommand,
     addPageCommand,
+    addMetricsTokenCommand,
     addVerifyCommand,
     addDebugCommand,
+    addDumpCommand,
     addLogLevelCommand,
   ],
 };
@@ -68,12 +82,21 @@ function packageVersion(): string {
   return parsed.version ?? 'unknown';
 }
 
+/** The tables of all settings load slowly, so only an unusual variable needs them. */
+async function checkVariables(): Promise<void> {
+  const usual = new Set([...FLAG_NAMES.map(variableOf), ...Object.keys(OTHER_VARIABLES)]);
+  if ([...ownVariables(process.env).keys()].every((variable) => usual.has(variable))) return;
+  const { SETTING_NAMES } = await import('../settings/setting-tables.ts');
+  checkSpelling(process.env, SETTING_NAMES);
+}
+
 export function createProgram(): Command {
   const program = withGlobalOptions(new Command('holdfast'))
     .description(
       'A replicated locking registry: keys, locks with fencing tokens, sessions, watches.',
     )
     .version(packageVersion())
+    .hook('preAction', checkVariables)
     .configureHelp({ showGlobalOptions: true })
     .addHelpText(
       'after',

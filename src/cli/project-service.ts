@@ -1,10 +1,10 @@
 /** Finds the node of a `Holdfast.service` whose processes share a store in this project. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
 import type { Discover } from '../client/index.ts';
 import { namesIn } from '../log-store/directory.ts';
-import { holderFolder, readHolder } from '../log-store/lock/holder-file.ts';
+import { adviceFile, holderFolder, readHolder } from '../log-store/lock/holder-file.ts';
 import { projectData } from '../log-store/project-data.ts';
 import { usageError } from './exit.ts';
 import { pathInVariable } from './paths.ts';
@@ -25,6 +25,11 @@ export async function projectService(isRequired: boolean): Promise<Discover | un
   if (running.length === 1) return () => addressesIn(running[0]!);
   if (running.length > 1) {
     throw usageError(`several services run here: set HOLDFAST_DATA to ${running.join(' or ')}`);
+  }
+  const waiting = all.map(adviceFile).find((file) => existsSync(file));
+  if (waiting !== undefined) {
+    const advice = readFileSync(waiting, 'utf8');
+    throw new HoldfastError('no-quorum', `the start of the service waits: ${advice}`);
   }
   const remedy = 'start your program, or for replicas set HOLDFAST_DISCOVER';
   const text = `no service runs on the data in ${all.join(' or ') || root}: ${remedy}`;

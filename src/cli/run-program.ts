@@ -1,7 +1,7 @@
 /** Runs a command line: parses the arguments, prints errors, returns the exit code. */
 import { CommanderError, type Command } from 'commander';
 import { printable } from '../base/index.ts';
-import { watchOutput } from './broken-output.ts';
+import { watchOutput } from './streams/broken-output.ts';
 import { checkDashValue, separateCommand, separateOptions, withoutValue } from './command-words.ts';
 import { EXIT, errorJson, errorLine, exitCodeOf, usageJson } from './exit.ts';
 import { resolvePaths } from './paths.ts';

@@ -1,20 +1,17 @@
 /** `--store sqlite|level|file|memory`, and the path of each kind in the data directory. */
-import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { checkDriverVersion } from '../../adapters/sqlite/driver-version.ts';
 import { HoldfastError } from '../base/index.ts';
 import {
   DRIVERS,
   STORE_KINDS,
-  STORE_MARKER,
   STORE_NAMES,
   storeKindsIn,
   type DurableKind,
   type StoreKind,
 } from '../log-store/data-directory.ts';
-import { makeDirectory } from '../log-store/directory.ts';
 import type { LogStore } from '../log-store/index.ts';
+import { markedKind } from '../log-store/store-directory.ts';
 import { describeStore, viewDirectory } from '../stores/directory-view.ts';
 import { usageError } from './exit.ts';
 
@@ -29,13 +26,12 @@ export function parseStoreKind(text: string): StoreKind {
 /**
  * Returns the default kind of store: that of the existing data in the directory. A new store uses
  * SQLite if its driver works, and otherwise the file store, which needs no driver. The driver is
- * tried out, since npm 12 and pnpm install it without building it.
+ * tried out, since it may lack a binary for this machine.
  */
 export function usualStoreKind(directory: string | undefined): DurableKind {
-  const [found] = directory === undefined ? [] : storeKindsIn(directory);
+  const found = directory === undefined ? undefined : kindIn(directory);
   if (found !== undefined) return found;
   try {
-    checkDriverVersion(import.meta.url);
     const Database: new (path: string) => { close(): void } = createRequire(import.meta.url)(
       'better-sqlite3',
     );
@@ -44,6 +40,11 @@ export function usualStoreKind(directory: string | undefined): DurableKind {
   } catch {
     return 'file';
   }
+}
+
+/** A directory may also be a store itself. */
+function kindIn(directory: string): DurableKind | undefined {
+  return storeKindsIn(directory)[0] ?? markedKind(directory);
 }
 
 /** The kind for commands that need a durable store. `text` is the value of `--store`, if given. */
@@ -57,22 +58,20 @@ export function durableKind(text: string | undefined, directory: string): Durabl
 export function checkHasData(flags: {
   readonly store: StoreKind;
   readonly data?: string | undefined;
+  readonly discover?: string | undefined;
 }): void {
   // An empty `--data`, as from an unset shell variable, means the working directory. Accept that
   // only if it already holds a store.
   const isGiven = flags.data === '' ? storeKindsIn('').length > 0 : flags.data !== undefined;
   if (isGiven || flags.store === 'memory') return;
   const rule = `--data is needed with --store ${flags.store}`;
-  throw usageError(`${rule}: a directory for this node alone`);
+  const memory =
+    '. To keep the data in memory, where a stop of all loses them, give --may-lose-data';
+  throw usageError(`${rule}: a directory for this node alone${flags.discover ? memory : ''}`);
 }
 
-/** Creates the directory and its store. Only the driver of this kind is loaded. */
-export async function createStore(kind: StoreKind, directory: string): Promise<LogStore> {
-  if (kind === 'memory') {
-    const { MemoryLogStore } = await import('../log-store/index.ts');
-    return new MemoryLogStore();
-  }
-  checkDataAreInside(directory);
+/** Returns the store of a stopped node. Only the driver of this kind is loaded. */
+export async function existingStore(kind: DurableKind, directory: string): Promise<LogStore> {
   const kinds = storeKindsIn(directory);
   if (kinds.length > 1) {
     const found = `'${directory}' holds the data of a ${kinds.join(' store and of a ')} store`;
@@ -82,30 +81,12 @@ export async function createStore(kind: StoreKind, directory: string): Promise<L
       `${found}, since change-store was interrupted: ${remedy}`,
     );
   }
-  const other = kinds.find((found) => found !== kind);
-  if (other !== undefined) {
-    throw new HoldfastError(
-      'data-directory',
-      `'${directory}' holds the data of a ${other} store: start with --store ${other}, ` +
-        'or give another directory with --data',
-    );
-  }
-  if (kinds.length === 0 && existsSync(join(directory, STORE_MARKER))) {
-    const { file, level } = STORE_NAMES;
-    throw new HoldfastError(
-      'data-directory',
-      `'${directory}' is the store of an embedded node: move it to DIR/${file} if its program ` +
-        `used FileLogStore, or to DIR/${level} for LevelLogStore, and give the new DIR as --data`,
-    );
-  }
-  makeDirectory(directory);
-  return await storeIn(kind, directory);
+  if (kinds[0] === kind) return await storeIn(kind, directory);
+  const text = `'${directory}' holds the data of a ${kinds[0]} store: leave out --store`;
+  throw new HoldfastError('data-directory', text);
 }
 
-/**
- * Returns the store of this kind in `directory`. Unlike `createStore`, it allows other stores
- * there.
- */
+/** Returns the store of this kind in `directory`, whatever else is there. */
 export async function storeIn(kind: DurableKind, directory: string): Promise<LogStore> {
   return (await loadDriver(kind))(join(directory, STORE_NAMES[kind]));
 }
@@ -113,7 +94,6 @@ export async function storeIn(kind: DurableKind, directory: string): Promise<Log
 /** `loadKind` for a command, for which a missing driver is a usage error. */
 export async function loadDriver(kind: DurableKind): Promise<(path: string) => LogStore> {
   const { isMissingModule, loadKind } = await import('../stores/built-in.ts');
-  if (kind === 'sqlite') checkDriverVersion(import.meta.url);
   return await loadKind(kind).catch((error: Error) => {
     if (kind === 'file' || !isMissingModule(error.cause)) throw error;
     const { name, version } = DRIVERS[kind];

@@ -90,7 +90,10 @@ function comparisonOf(words: readonly string[], statement: string): Comparison {
     throw badStatement(statement, 'write if TARGET KEY =|!=|<|> OPERAND, or if exists|absent KEY');
   }
   const how = OPERATORS[operator];
-  if (target === 'value') return compare.value(key)[how](operand);
+  if (target === 'value') {
+    const isOrderOfNumbers = ['<', '>'].includes(operator) && /^-?\d+(\.\d+)?$/.test(operand);
+    return compare.value(key)[how](isOrderOfNumbers ? Number(operand) : operand);
+  }
   if (!hasName(NUMBERS, target)) {
     throw badStatement(statement, 'a condition compares version, create, mod, session or value');
   }

@@ -8,10 +8,4 @@ export function tuneCollector(): void {
   // long-lived. Each later request then keeps its receive buffer until the next major collection,
   // and major collections become several times as frequent (an eighth of all CPU time).
   setFlagsFromString('--no-allocation-site-pretenuring');
-  // Node.js 24 lets new buffers pile up until V8 marks the whole heap, after every 64 MiB. That
-  // takes two fifths of the CPU time of an import. With this option a minor collection frees them
-  // first, as in earlier versions. Later versions lack the option.
-  if (process.versions.node.startsWith('24.')) {
-    setFlagsFromString('--scavenger-max-new-space-capacity-mb=8');
-  }
 }

@@ -1,43 +1,25 @@
-import { withCaller } from './calls/caller-trace.ts';
 import { HoldfastError } from '../base/index.ts';
 import type { Diagnostic, MemberStatus } from '../protocol/index.ts';
 import { checkRealTimers } from '../system/index.ts';
-import { lookupHost, parseAddress, systemLookups } from '../wire/index.ts';
-import { streamBackup } from './backup/backup-stream.ts';
-import { knownOptions } from './values/option-names.ts';
-import { ClusterPin } from './link/cluster-pin.ts';
-import { openOwn } from './link/own-endpoint.ts';
-import { tcpEndpoints } from './link/tcp-endpoint.ts';
-import { credentialsOf } from './auth/credentials.ts';
-import { withLogin } from './auth/login-channel.ts';
-import { RetryingLink } from './link/retrying-link.ts';
-import { Endpoints } from './link/endpoints.ts';
-import { settledWithin } from './time/waiting.ts';
-import { MAX_TIMEOUT_FACTOR } from './link/connector.ts';
-import { SILENCE_MS } from './link/connection.ts';
-import { programNamed, systemClientEnvironment } from './time/environment.ts';
-import {
-  type Link,
-  type LinkRequest,
-  type OpenEndpoint,
-  type Route,
-  statusIn,
-} from './link/link.ts';
-import { type ConnectSettings, connectSettings } from './values/settings.ts';
-import { parseDuration } from './values/arguments.ts';
-import { RegistryClient } from './registry-client.ts';
-import { callOnce } from './link/node-link.ts';
-import { type EndpointStatus, probe } from './link/probe.ts';
-import { MemberCalls } from './link/member-calls.ts';
-import { ReplicaRepair } from './verify/repair.ts';
 import type { BackupOptions } from './api/backup.ts';
 import type { CallOptions } from './api/common.ts';
 import type { ConnectOptions, DiscoverOptions } from './api/connect.ts';
 import type { Jobs } from './api/jobs.ts';
-import type { ClientJobs } from './jobs/jobs.ts';
 import type { NamedMachine } from './api/machines.ts';
 import type { Registry } from './api/registry.ts';
-import type { ReplicaCare, Verification, VerifyOptions } from './api/verify.ts';
+import type { ReplicaCare } from './api/verify.ts';
+import { backupOver, clientOn } from './client-on-route.ts';
+import { ClusterRoute, endpointsOf, probeAll, withDiscovered } from './cluster-route.ts';
+import { ClusterPin } from './link/cluster-pin.ts';
+import { type LinkRequest, type LinkResult, statusIn } from './link/link.ts';
+import { callOnce } from './link/node-link.ts';
+import type { EndpointStatus } from './link/probe.ts';
+import type { RegistryClient } from './registry-client.ts';
+import { systemClientEnvironment } from './time/environment.ts';
+import { parseDuration } from './values/arguments.ts';
+import { knownOptions } from './values/option-names.ts';
+import { connectSettings, type RegistrySettings } from './values/settings.ts';
+import { ReplicaRepair } from './verify/repair.ts';
 
 /** A node to add to a cluster. */
 export interface NewMember {
@@ -107,22 +89,6 @@ export interface HoldfastClient extends ReplicaCare, AsyncDisposable {
   close(): Promise<void>;
 }
 
-const MAX_CONNECT_TIMEOUT_MS = 1_000;
-const MIN_CONNECT_TIMEOUT_MS = 100;
-/**
- * A node is reported as unreachable if its status lags behind another node's by more than this, and
- * by more than `STATUS_SHARE` of the call's timeout.
- */
-const STATUS_LAG_MS = 2_000;
-const STATUS_SHARE = 0.4;
-/**
- * The first lookups of a process may take this many timeouts, before a call's own begins. Behind a
- * dead name server each takes 5 s, which is the default timeout.
- */
-const LOOKUP_TIMEOUTS = 2;
-/** A new client looks up this many endpoints, since some names may hang. */
-const FIRST_LOOKUPS = 3;
-
 /**
  * Connects to a cluster through any of its nodes, and follows its leader. Resolves when a node has
  * accepted the connection. The client stays with this cluster: if nodes of another cluster take
@@ -144,53 +110,10 @@ const FIRST_LOOKUPS = 3;
  */
 export async function connect(options: ConnectOptions | DiscoverOptions): Promise<HoldfastClient> {
   checkRealTimers();
-  return await connectAndReach(connectSettings(options));
-}
-
-export async function connectAndReach(
-  settings: ConnectSettings,
-  options?: CallOptions,
-): Promise<HoldfastClient> {
-  const client = new ClusterClient(settings);
-  try {
-    await withCaller(client.reached(options));
-  } catch (error) {
-    await client.close();
-    throw error;
-  }
-  return client;
-}
-
-/** The client of a node in the same process. */
-export interface NodeBoundClient extends HoldfastClient {
-  readonly jobs: ClientJobs;
-  readonly functions: RegistryClient['functions'];
-  /** See `EmbeddedParts.nodeFailed`. */
-  nodeFailed(why: string): void;
-}
-
-/** Returns a client that connects lazily, on its first call. */
-export function connectWith(settings: ConnectSettings): NodeBoundClient {
-  return new ClusterClient(settings);
-}
-
-/** Lends the connections of a client that this module has created to another registry. */
-export function routeOf(client: object): Route {
-  return ClusterClient.routeOf(client as ClusterClient);
-}
-
-/**
- * Returns the settings with the currently discovered addresses added to the endpoints.
- * @throws HoldfastError `connection-lost` if there is no address at all
- */
-async function withDiscovered(settings: ConnectSettings): Promise<ConnectSettings> {
-  if (settings.discovery === undefined) return settings;
-  const found = new Endpoints(settings.endpoints, systemClientEnvironment, settings.discovery);
-  const [discovered, { requestTimeoutMs }] = [found.rediscover(), settings.registry];
-  await awaitDns(discovered, requestTimeoutMs);
-  await settledWithin(discovered, requestTimeoutMs, systemClientEnvironment);
-  if (found.named.length > 0) return { ...settings, endpoints: found.named };
-  throw new HoldfastError('connection-lost', `discover: ${found.discoveryFault}`);
+  const settings = connectSettings(options);
+  const route = new ClusterRoute(settings);
+  await route.reach(settings.registry.requestTimeoutMs);
+  return new ClusterClient(route, settings.registry);
 }
 
 /**
@@ -217,37 +140,6 @@ export async function statusOf(
 }
 
 /**
- * Requests the status of each endpoint, whichever cluster it belongs to: each status names its
- * cluster. The first request is anonymous, so a node that cannot check a login still counts as
- * reachable. With credentials, a second request adds what that user may see, such as exhausted
- * quotas.
- */
-function probeAll(
-  settings: ConnectSettings,
-  loggedIn: OpenEndpoint,
-  timeoutMs: number,
-): Promise<EndpointStatus[]> {
-  const { endpoints } = settings;
-  let responded: () => void;
-  const firstResponse = new Promise<void>((resolve) => (responded = resolve));
-  const lag = { firstResponse, maxMs: Math.max(STATUS_LAG_MS, STATUS_SHARE * timeoutMs) };
-  const ask = (endpoint: string, open: OpenEndpoint): Promise<EndpointStatus> =>
-    probe(endpoint, open, systemClientEnvironment, timeoutMs, lag);
-  const anonymous = endpointsOf({ ...settings, login: {} }, undefined, timeoutMs);
-  const hasLogin = credentialsOf(settings.login) !== undefined;
-  const statusAt = async (endpoint: string): Promise<EndpointStatus> => {
-    // Lookups take turns.
-    await awaitDns(resolved(endpoint), timeoutMs * Math.ceil(endpoints.length / LOOKUP_TIMEOUTS));
-    const first = await ask(endpoint, anonymous);
-    if (first.status !== undefined) responded();
-    if (!hasLogin || first.status === undefined) return first;
-    const { status, error = '' } = await ask(endpoint, loggedIn);
-    return status === undefined ? { ...first, loginError: error } : { ...first, status };
-  };
-  return Promise.all(endpoints.map(statusAt));
-}
-
-/**
  * Requests diagnostic data from the node at the first endpoint.
  * @throws HoldfastError `wrong-version` if the node is too old
  */
@@ -271,131 +163,31 @@ export async function diagnoseNode(
   }
 }
 
-/** Waits for `found`, but only while the system's name servers are being asked. */
-function awaitDns(found: Promise<void>, timeoutMs: number): Promise<void> {
-  const ended = Promise.race([found, systemLookups.idle]);
-  return settledWithin(ended, LOOKUP_TIMEOUTS * timeoutMs, systemClientEnvironment);
-}
-
-async function resolved(endpoint: string): Promise<void> {
-  await lookupHost(parseAddress(endpoint).host);
-}
-
-export function endpointsOf(
-  settings: ConnectSettings,
-  pin: ClusterPin | undefined,
-  timeoutMs: number,
-  socketPath?: string,
-): OpenEndpoint {
-  const credentials = credentialsOf(settings.login);
-  const shared = {
-    clusterName: settings.clusterName,
-    pin,
-    connectTimeoutMs: timeoutMs,
-    environment: settings.environment ?? systemClientEnvironment,
-    program: programNamed(settings.registry.name, systemClientEnvironment),
-  };
-  const { own, tls } = settings;
-  const dial = tcpEndpoints({ ...shared, tls, socketPath });
-  const open: OpenEndpoint = (address, events) =>
-    (address === own?.address ? openOwn(own, events, shared) : undefined) ?? dial(address, events);
-  return credentials === undefined ? open : withLogin(open, credentials);
-}
-
-/**
- * Returns the connect timeout for one endpoint, in ms. Endpoints are tried one after another, so
- * the request timeout is divided among them: even if all others hang, the last one gets its
- * attempt.
- */
-function connectTimeoutMs({ endpoints, registry }: ConnectSettings): number {
-  const share = Math.floor(registry.requestTimeoutMs / (endpoints.length + 1));
-  return Math.max(MIN_CONNECT_TIMEOUT_MS, Math.min(share, MAX_CONNECT_TIMEOUT_MS));
-}
-
-class ClusterClient implements NodeBoundClient {
+class ClusterClient extends ReplicaRepair implements HoldfastClient {
   readonly registry: RegistryClient;
-  readonly #replicas: ReplicaRepair;
-  readonly #link: RetryingLink;
-  readonly #settings: ConnectSettings;
-  readonly #open: OpenEndpoint;
-  readonly #endpoints: Endpoints;
-  readonly #firstDiscovery: Promise<void>;
+  readonly jobs: Jobs;
+  readonly #route: ClusterRoute;
+  readonly #settings: RegistrySettings;
 
-  constructor(settings: ConnectSettings) {
+  constructor(route: ClusterRoute, settings: RegistrySettings) {
+    const { registry, members } = clientOn(route, systemClientEnvironment, settings);
+    super(registry, members, settings);
+    this.registry = registry;
+    this.jobs = registry.jobs;
+    this.#route = route;
     this.#settings = settings;
-    const { clusterId, clusterName, followsRestores = false } = settings;
-    const { registry, environment = systemClientEnvironment } = settings;
-    const pin = new ClusterPin(clusterId, followsRestores ? clusterName : undefined);
-    pin.followsReplicas = settings.followsReplicas === true;
-    const open = endpointsOf(settings, pin, connectTimeoutMs(settings) * MAX_TIMEOUT_FACTOR);
-    this.#open = open;
-    this.#endpoints = new Endpoints(
-      settings.endpoints,
-      systemClientEnvironment,
-      settings.discovery,
-    );
-    this.#firstDiscovery = this.#endpoints.rediscover();
-    this.#link = new RetryingLink({
-      endpoints: this.#endpoints,
-      open,
-      pin,
-      environment,
-      followLeader: true,
-      own: settings.own,
-      program: programNamed(registry.name, systemClientEnvironment),
-      maxInFlight: settings.registry.maxInFlight,
-      connectTimeoutMs: connectTimeoutMs(settings),
-      silenceMs: SILENCE_MS,
-    });
-    const members = new MemberCalls(this.#link, {
-      open: ({ address }, events) => open(address, events),
-      environment: systemClientEnvironment,
-      connectTimeoutMs: MAX_CONNECT_TIMEOUT_MS,
-      silenceMs: SILENCE_MS,
-    });
-    this.registry = new RegistryClient(this.#link, environment, registry, members);
-    this.#replicas = new ReplicaRepair(this.registry, members, registry);
-  }
-
-  static routeOf(client: ClusterClient): Route {
-    return { link: client.#link, open: client.#open };
-  }
-
-  get functions(): RegistryClient['functions'] {
-    return this.registry.functions;
-  }
-
-  get jobs(): ClientJobs {
-    return this.registry.jobs;
   }
 
   machine<Calls>(definition: NamedMachine<Calls>): Calls {
     return this.registry.machine(definition);
   }
 
-  nodeFailed(why: string): void {
-    this.#link.giveUp(`its node stopped: ${why}`);
-    void this.jobs.stop({ drain: 0 });
-  }
-
-  async reached(options?: CallOptions): Promise<void> {
-    const { endpoints, registry } = this.#settings;
-    if (endpoints.length === 0) await awaitDns(this.#firstDiscovery, registry.requestTimeoutMs);
-    const lookups = this.#endpoints.shuffled.slice(0, FIRST_LOOKUPS).map(async (endpoint) => {
-      await resolved(endpoint);
-      this.#endpoints.resolved ??= endpoint;
-    });
-    await awaitDns(Promise.any(lookups), registry.requestTimeoutMs);
-    await this.#call({ type: 'status' }, options, true);
-  }
-
   async status(options?: CallOptions): Promise<readonly EndpointStatus[]> {
-    const timeoutMs = this.#timeoutMs(options);
-    return await probeAll(await withDiscovered(this.#settings), this.#open, timeoutMs);
+    return await this.#route.statuses(this.#timeoutMs(options));
   }
 
   async members(options?: CallOptions): Promise<readonly MemberStatus[]> {
-    return statusIn(await this.#call({ type: 'status' }, options, true)).members;
+    return statusIn(await this.#call({ type: 'status' }, options)).members;
   }
 
   async addMember(member: NewMember, options?: CallOptions): Promise<void> {
@@ -420,36 +212,11 @@ class ClusterClient implements NodeBoundClient {
   }
 
   async transfer(to = '', options?: CallOptions): Promise<void> {
-    // A transfer to a named node is idempotent, so it can be retried. One without a target is not.
-    await this.#call({ type: 'transfer', to }, options, to !== '');
+    await this.#call({ type: 'transfer', to }, options);
   }
 
-  verify(options?: VerifyOptions): Promise<Verification> {
-    return this.#replicas.verify(options);
-  }
-
-  quarantine(id: string, options?: CallOptions): Promise<void> {
-    return this.#replicas.quarantine(id, options);
-  }
-
-  endQuarantine(id: string, options?: CallOptions): Promise<void> {
-    return this.#replicas.endQuarantine(id, options);
-  }
-
-  reinstall(id: string, options?: CallOptions): Promise<void> {
-    return this.#replicas.reinstall(id, options);
-  }
-
-  backup(options: BackupOptions = {}): AsyncIterable<Uint8Array> {
-    const source = {
-      endpoints: this.#endpoints.forBackup,
-      open: this.#open,
-      environment: systemClientEnvironment,
-      connectTimeoutMs: connectTimeoutMs(this.#settings),
-      startTimeoutMs: this.#timeoutMs(options, 'backup'),
-      silenceMs: SILENCE_MS,
-    };
-    return streamBackup(source, options);
+  backup(options?: BackupOptions): AsyncIterable<Uint8Array> {
+    return backupOver(this.#route, systemClientEnvironment, this.#settings, options);
   }
 
   close(): Promise<void> {
@@ -460,18 +227,13 @@ class ClusterClient implements NodeBoundClient {
     return this.close();
   }
 
-  #call(
-    request: LinkRequest,
-    options: CallOptions | undefined,
-    repeatable = false,
-  ): ReturnType<Link['call']> {
-    const timeoutMs = this.#timeoutMs(options);
-    return withCaller(this.#link.call({ request, repeatable, timeoutMs, signal: options?.signal }));
+  #call(request: LinkRequest, options: CallOptions | undefined): Promise<LinkResult> {
+    return this.#route.call(request, this.#timeoutMs(options), options?.signal);
   }
 
-  #timeoutMs(options: CallOptions | undefined, kind: 'call' | 'backup' = 'call'): number {
-    knownOptions(kind, options);
-    if (options?.timeout === undefined) return this.#settings.registry.requestTimeoutMs;
+  #timeoutMs(options: CallOptions | undefined): number {
+    knownOptions('call', options);
+    if (options?.timeout === undefined) return this.#settings.requestTimeoutMs;
     return parseDuration(options.timeout, 'timeout');
   }
 }

@@ -51,15 +51,18 @@ import type { RunningFunctions } from './calls/running-functions.ts';
 import { authors, changes } from './history/changes.ts';
 import { compact } from './history/compact.ts';
 import { timeline } from './history/timeline.ts';
-import { hostOf } from './jobs/host.ts';
+import { hostOf, type ClientProcess } from './jobs/host.ts';
 import { ClientJobs } from './jobs/jobs.ts';
 import { allRecords, countKeys, getKey, listKeys } from './keys/key-reads.ts';
 import { changeKey, putKey } from './keys/key-writes.ts';
 import { type Link, statusIn } from './link/link.ts';
 import type { MemberCalls } from './link/member-calls.ts';
 import { RegistryElection } from './elections/election.ts';
+import { takesNoFunction } from './locks/lock-errors.ts';
+import { rejectArguments } from './transactions/builder-arguments.ts';
 import { LockCalls } from './locks/lock-calls.ts';
 import type { LockBody } from './locks/lock-list.ts';
+import { grantDates } from './history/grants.ts';
 import { listLocks, lockQueue } from './locks/lock-reads.ts';
 import type { LockMistakes } from './locks/warnings.ts';
 import { dropMachine } from './machines/drop-machine.ts';
@@ -75,7 +78,8 @@ import type { ClientEnvironment } from './time/environment.ts';
 import { commitThrough } from './transactions/commit.ts';
 import { compareAndSwap, deletePrefix, expire, increment } from './transactions/shortcuts.ts';
 import { type Commit, transaction } from './transactions/transaction.ts';
-import { type Change, Updates } from './transactions/updates.ts';
+import type { Change } from './transactions/update-queue.ts';
+import { Updates } from './transactions/updates.ts';
 import { encodeKey, withOwnBounds } from './values/records.ts';
 import type { RegistrySettings } from './values/settings.ts';
 import { CodecRegistry } from './values/typed-registry.ts';
@@ -107,6 +111,7 @@ export class RegistryClient implements Registry {
     environment: ClientEnvironment,
     settings: RegistrySettings,
     members: MemberCalls,
+    process?: ClientProcess,
   ) {
     const calls = new RegistryCalls(
       link,
@@ -119,7 +124,7 @@ export class RegistryClient implements Registry {
     this.limits = new ClientLimits(calls);
     this.access = new ClientAccess(calls);
     this.hashTree = new ClientHashTree(calls, members);
-    this.candidates = new Candidates(this.#calls);
+    this.candidates = new Candidates(calls, process?.isService === true);
     this.#lockCalls = new LockCalls(calls);
     this.#commit = commitThrough(calls, this.#lockCalls.fences);
     this.#updates = new Updates(calls, this.#commit, (name, waitMs, ttlMs) =>
@@ -127,7 +132,7 @@ export class RegistryClient implements Registry {
     );
     this.#tables = new Tables(calls);
     this.#maps = new Maps(calls);
-    this.jobs = new ClientJobs(hostOf(calls));
+    this.jobs = new ClientJobs(hostOf(calls, process));
   }
 
   /** See `HoldfastClient.machine`. */
@@ -175,14 +180,15 @@ export class RegistryClient implements Registry {
   }
 
   records(options: ListOptions = {}): AsyncGenerator<RegistryRecord> {
-    return allRecords((page) => this.list(page), withOwnBounds(options));
+    return allRecords(this.#calls, withOwnBounds(options));
   }
 
   count(options: CountOptions = {}): Promise<number> {
     return countKeys(this.#calls, options);
   }
 
-  txn(): Transaction<[], []> {
+  txn(...none: readonly never[]): Transaction<[], []> {
+    rejectArguments('txn', none);
     return transaction(this.#commit, (options) => this.#calls.rejection(options));
   }
 
@@ -223,11 +229,13 @@ export class RegistryClient implements Registry {
     return compact(this.#calls, revision, options);
   }
 
-  lock(name: Key, options: LockOptions = {}): Promise<Lock> {
+  lock(name: Key, options: LockOptions = {}, body?: never): Promise<Lock> {
+    if (typeof body === 'function') return Promise.reject(takesNoFunction('lock'));
     return this.#lockCalls.lock(name, options);
   }
 
-  acquire(name: Key, options: AcquireOptions = {}): Promise<Lock> {
+  acquire(name: Key, options: AcquireOptions = {}, body?: never): Promise<Lock> {
+    if (typeof body === 'function') return Promise.reject(takesNoFunction('acquire'));
     return this.#lockCalls.rejection(name, options) ?? this.#lockCalls.acquire(name, options);
   }
 
@@ -332,6 +340,13 @@ export class RegistryClient implements Registry {
     return authors(this.#calls, revisions, options);
   }
 
+  grantDates(
+    holders: Parameters<Registry['grantDates']>[0],
+    options: ReadOptions = {},
+  ): Promise<readonly (Date | undefined)[]> {
+    return grantDates(this.#calls, holders, options);
+  }
+
   watch(options: WatchProgressOptions): Watch<WatchEvent | WatchProgress>;
   watch(options?: WatchOptions): Watch;
   watch(
@@ -354,9 +369,8 @@ export class RegistryClient implements Registry {
 
   /** Resolves to the bytes that the state takes and may take, if a node reports a limit. */
   async stateUse(): Promise<StateReport | undefined> {
-    const { link, settings } = this.#calls;
-    const call = { repeatable: true, timeoutMs: settings.requestTimeoutMs };
-    return statusIn(await link.call({ ...call, request: { type: 'status' } })).state;
+    const call = { repeatable: true, deadline: this.#calls.deadline(undefined) };
+    return statusIn(await this.#calls.link.call({ ...call, request: { type: 'status' } })).state;
   }
 
   get functions(): RunningFunctions {

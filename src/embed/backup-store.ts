@@ -1,46 +1,20 @@
 /** Backs up the store of a stopped node, for when no running cluster is left. */
-import { HoldfastError, WrongProgramError } from '../base/index.ts';
-import { saveBackup } from '../client/index.ts';
-import { NodeLogger, systemEnvironment, type NodeId } from '../node/index.ts';
-import { encodeBackup } from '../protocol/index.ts';
-import type { ServerOptions } from '../server/index.ts';
+import { checkKnownOptions, HoldfastError, optionNames } from '../base/index.ts';
 import { nodeCode } from './node-loader.ts';
+import type { StoreBackup, StoreBackupOptions } from './save-store-backup.ts';
+import { checkMachine } from './setup/machine-option.ts';
 
-export interface StoreBackupOptions extends Pick<ServerOptions, 'log' | 'logLevel'> {
-  /** The store of a stopped node. It is closed again afterwards. */
-  readonly store: ServerOptions['store'];
-  /** The file to write. */
-  readonly file: string;
-  /** Overwrite the file if it exists. */
-  readonly force?: boolean;
-  /** The name of the cluster, which a store does not record; `holdfast` by default. */
-  readonly clusterName?: string;
-  /** The cluster's state machines beside the registry, as its nodes were started with them. */
-  readonly machines?: NonNullable<ServerOptions['machines']>;
-  /** The tokens of commands or timers in the log that cannot be applied, as in `Holdfast.start`. */
-  readonly skipEntries?: readonly string[];
-}
-
-export interface StoreBackup {
-  /** The id of the cluster that the node belonged to. */
-  readonly clusterId: string;
-  /** The id of the node. */
-  readonly node: string;
-  /** The node's address in the stored membership. */
-  readonly address: string;
-  /** The ids of all members in the stored membership. */
-  readonly members: readonly string[];
-  /**
-   * The term of the last log entry; `index` is that entry's index. Of several surviving stores,
-   * restore the most up-to-date one: highest term first, then highest index. It has every write
-   * that any of them knows to be acknowledged. Do not choose by `revision`.
-   */
-  readonly term: number;
-  readonly index: number;
-  readonly revision: number;
-  /** The size of the backup file, in bytes. */
-  readonly bytes: number;
-}
+const NAMES = optionNames<StoreBackupOptions>({
+  store: true,
+  file: true,
+  force: true,
+  clusterName: true,
+  machines: true,
+  stateMachine: true,
+  skipEntries: true,
+  log: true,
+  logLevel: true,
+});
 
 /**
  * Writes a backup of everything that a stopped node's store holds, to the end of its log. Use it
@@ -50,37 +24,24 @@ export interface StoreBackup {
  * them. It includes the last writes of the log, though they may never have been acknowledged.
  *
  * @throws HoldfastError `data-in-use` while the node runs; `configuration-mismatch` when the store
- * never belonged to a cluster; `corrupt-data`; `wrong-version` when `machines` lacks one that the
- * cluster uses; `internal` at an entry that cannot be applied; and the errors of `saveBackup`.
+ * never belonged to a cluster, or only one of its node and this call has `stateMachine`;
+ * `corrupt-data`; `wrong-version` when `machines` lacks one that the cluster uses; `internal` at an
+ * entry that cannot be applied; `invalid-argument`; and the errors of `saveBackup`.
  *
  * @example
  * await backupStore({ store: new SqliteLogStore({ path: 'data/a.db' }), file: 'rescued.hfb' });
  */
 export async function backupStore(options: StoreBackupOptions): Promise<StoreBackup> {
-  const { store, file, force = false, clusterName = 'holdfast' } = options;
-  try {
-    const { readStoredRegistry } = await nodeCode.load();
-    const stored = await readStoredRegistry(options, systemEnvironment(new NodeLogger(options)));
-    const { storeId, membership, revision, term, index, time, chunks } = stored;
-    const members = Object.entries(membership?.members ?? {});
-    const self = members.find(([, member]) => member.storeId === storeId);
-    if (membership === undefined || self === undefined) {
-      const text =
-        'this store holds no data of a cluster: there is nothing to back up. Check its path';
-      throw new HoldfastError('configuration-mismatch', text);
-    }
-    const [node, { address }] = self;
-    const { clusterId } = membership;
-    const origin = { clusterName, clusterId, node: node as NodeId, revision, index, time };
-    const backup = encodeBackup({ ...origin, savedAt: Date.now() }, chunks);
-    const bytes = await saveBackup(backup, file, { force });
-    const ids = members.map(([id]) => id);
-    return { clusterId, node, address, members: ids, term, index, revision, bytes };
-  } catch (error) {
-    if (!(error instanceof WrongProgramError)) throw error;
-    const remedy = 'give `backupStore` the same `machines` option that the nodes start with';
-    throw new HoldfastError('wrong-version', `${error.lack}: ${remedy}`, { cause: error });
-  } finally {
-    await store.close();
-  }
+  checkOptions(options);
+  const { saveStoreBackup } = await nodeCode.load();
+  return await saveStoreBackup(options);
+}
+
+function checkOptions(options: StoreBackupOptions): void {
+  checkKnownOptions('backupStore', options, NAMES);
+  if (options.stateMachine === undefined) return;
+  checkMachine(options.stateMachine);
+  if (options.machines === undefined) return;
+  const text = '`machines` run beside the registry, which `stateMachine` replaces: give only one';
+  throw new HoldfastError('invalid-argument', `backupStore: ${text}`);
 }

@@ -1,29 +1,15 @@
-/** The interface and the code that all embedded nodes share, whatever they replicate. */
-import { HoldfastError, optionNames, checkKnownOptions, type OptionNames } from '../base/index.ts';
-import {
-  parseDuration,
-  type Duration,
-  type MemberStatus,
-  type NewMember,
-} from '../client/index.ts';
-import type {
-  CallOptions,
-  NodeLogger,
-  LogLevel,
-  MembershipChange,
-  NodeId,
-  NodeStatus,
-  RaftNode,
-} from '../node/index.ts';
-import type { ConnectionTracker } from '../connections/index.ts';
+/** What a program can do with any node that `Holdfast.start` returns, whatever it replicates. */
+import { checkKnownOptions, optionNames } from '../base/index.ts';
+import type { HoldfastError, OptionNames } from '../base/index.ts';
+import { parseDuration } from '../client/index.ts';
+import type { BackupOptions, Duration, MemberStatus, NewMember } from '../client/index.ts';
 import type { Metric } from '../metrics/index.ts';
-import { ofProgram, processMetrics } from './process-metrics.ts';
-import { membersOf, type ServerOptions } from '../server/index.ts';
-import { provenTls, type CertificateTexts, type RenewableTls } from '../transport/index.ts';
-import { isOfSecret, secretTls } from '../wire/index.ts';
-import type { SecretOptions } from './exposure.ts';
-import type { NodeLeadership, LeadershipOptions, Leaderships } from './leaderships.ts';
-import type { NodeStop } from './node-stop.ts';
+import type { CallOptions, LogLevel, NodeStatus } from '../node/index.ts';
+import type { MemberChange } from '../protocol/index.ts';
+import { membersOf } from '../server/index.ts';
+import type { CertificateTexts } from '../transport/index.ts';
+import type { NodeControls } from './backends/backend.ts';
+import type { LeadershipOptions, NodeLeadership } from './leaderships.ts';
 import { addDrain, type Drain } from './shutdown/drains.ts';
 
 export interface WaitOptions {
@@ -94,6 +80,12 @@ export interface EmbeddedNode extends AsyncDisposable {
    */
   saveSnapshot(): Promise<number>;
   /**
+   * A backup of the whole registry, or of the state machine in its place, taken from this node: the
+   * bytes that `saveBackup` writes into a file and `restoreBackup` reads. Rejects like
+   * `HoldfastClient.backup` when it is interrupted.
+   */
+  backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
+  /**
    * The earliest expiry of the node's certificate and the CAs in its chain, in ms since 1970;
    * undefined without the option `tls`.
    */
@@ -137,81 +129,63 @@ export interface EmbeddedNode extends AsyncDisposable {
   afterShutdown(cleanup: () => unknown): void;
 }
 
-export interface NodeContext {
-  readonly leaderships: Leaderships;
-  readonly tls: RenewableTls | undefined;
-  readonly log: NodeLogger;
-  readonly connections: ConnectionTracker;
-}
+const WAIT_NAMES = optionNames<WaitOptions>({ timeout: true });
 
-/** The part of an embedded node that does not depend on the state machine. */
-export abstract class NodeControls implements AsyncDisposable {
+/** Checks a program's arguments, and passes its calls to the node's controls. */
+export abstract class ControlledNode implements EmbeddedNode {
   readonly id: string;
-  abstract readonly address: string;
-  abstract readonly stopper: NodeStop;
-  readonly #current: () => RaftNode;
-  readonly #leaderships: Leaderships;
-  readonly #tls: RenewableTls | undefined;
-  readonly #log: NodeLogger;
-  readonly #connections: ConnectionTracker;
-  #stopping: Promise<void> | undefined = undefined;
+  readonly address: string;
+  abstract readonly stopped: Promise<HoldfastError | undefined>;
+  readonly #node: NodeControls;
 
-  /** `current` returns the current `RaftNode`, which a reinstall replaces. */
-  constructor(current: () => RaftNode, { leaderships, tls, log, connections }: NodeContext) {
-    this.id = current().id;
-    this.#current = current;
-    this.#leaderships = leaderships;
-    this.#tls = tls;
-    this.#log = log;
-    this.#connections = connections;
+  constructor(node: NodeControls) {
+    this.id = node.id;
+    this.address = node.address;
+    this.#node = node;
   }
 
-  get #node(): RaftNode {
-    return this.#current();
-  }
+  abstract leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership>;
+  abstract backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
+  abstract stop(): Promise<void>;
 
   status(): NodeStatus {
     return this.#node.status();
   }
 
   metrics(): readonly Metric[] {
-    return [
-      ...this.#node.metrics().map(ofProgram),
-      ...this.#connections.metrics(),
-      ...processMetrics(this.certificateExpiresAt),
-    ];
+    return this.#node.metrics();
   }
 
   get logLevel(): LogLevel {
-    return this.#log.level;
+    return this.#node.log.level;
   }
 
   set logLevel(level: LogLevel) {
-    this.#log.level = level;
+    this.#node.log.level = level;
   }
 
   log(level: LogLevel, line: string): void {
-    this.#log.write(level, line);
+    this.#node.log.write(level, line);
   }
 
   members(): readonly MemberStatus[] {
-    return membersOf(this.#node.status());
+    return membersOf(this.status());
   }
 
   addMember({ id, address, promote = true }: NewMember, options?: WaitOptions): Promise<void> {
-    return this.#change({ type: 'add', id: id as NodeId, address, promote }, options);
+    return this.#change({ type: 'add', id, address, promote }, options);
   }
 
   promote(id: string, options?: WaitOptions): Promise<void> {
-    return this.#change({ type: 'promote', id: id as NodeId }, options);
+    return this.#change({ type: 'promote', id }, options);
   }
 
   demote(id: string, options?: WaitOptions): Promise<void> {
-    return this.#change({ type: 'demote', id: id as NodeId }, options);
+    return this.#change({ type: 'demote', id }, options);
   }
 
   removeMember(id: string, options?: WaitOptions): Promise<void> {
-    return this.#change({ type: 'remove', id: id as NodeId }, options);
+    return this.#change({ type: 'remove', id }, options);
   }
 
   raiseLevel(options?: WaitOptions): Promise<void> {
@@ -219,7 +193,7 @@ export abstract class NodeControls implements AsyncDisposable {
   }
 
   async transfer(to?: string, options?: WaitOptions): Promise<void> {
-    await this.#node.transfer(to as NodeId | undefined, callOptions(options));
+    await this.#node.transfer(to, callOptions(options));
   }
 
   async waitForLeader(options?: WaitOptions): Promise<string> {
@@ -230,17 +204,12 @@ export abstract class NodeControls implements AsyncDisposable {
     return this.#node.saveSnapshot();
   }
 
-  get leading(): Leaderships {
-    return this.#leaderships;
+  get certificateExpiresAt(): number | undefined {
+    return this.#node.certificateExpiresAt();
   }
 
-  leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership> {
-    return this.#leaderships.read(options);
-  }
-
-  stop(): Promise<void> {
-    this.#stopping ??= this.stopper.stop();
-    return this.#stopping;
+  renewCertificates(tls: CertificateTexts): void {
+    this.#node.renewCertificates(tls);
   }
 
   onShutdown(drain: Drain): void {
@@ -251,44 +220,13 @@ export abstract class NodeControls implements AsyncDisposable {
     addDrain(this, 'afterShutdown', cleanup);
   }
 
-  get certificateExpiresAt(): number | undefined {
-    return this.#tls?.expiresAt;
-  }
-
-  renewCertificates(tls: CertificateTexts): void {
-    const { id, address } = this;
-    renewCertificates(this.#tls, tls, { id, address, isAlone: this.members().length === 1 });
-  }
-
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }
 
-  async #change(change: MembershipChange, options: WaitOptions | undefined): Promise<void> {
-    await this.#node.changeMembership(change, callOptions(options));
+  async #change(change: MemberChange, options: WaitOptions | undefined): Promise<void> {
+    await this.#node.change(change, callOptions(options));
   }
-}
-
-const TEXT_NAMES = optionNames<CertificateTexts>({ key: true, cert: true, ca: true });
-const WAIT_NAMES = optionNames<WaitOptions>({ timeout: true });
-
-export function renewCertificates(
-  present: RenewableTls | undefined,
-  next: CertificateTexts,
-  owner: Parameters<RenewableTls['renew']>[1],
-): void {
-  checkKnownOptions('renewCertificates', next, TEXT_NAMES);
-  if (present === undefined) {
-    throw new HoldfastError(
-      'invalid-argument',
-      'this node was started without TLS: restart it with the option `tls`',
-    );
-  }
-  if (isOfSecret(present)) {
-    const rule = 'a node with a secret has no certificates to renew';
-    throw new HoldfastError('invalid-argument', `${rule}: restart it to replace the secret`);
-  }
-  present.renew(next, owner);
 }
 
 /**
@@ -302,15 +240,4 @@ export function callOptions(
   if (options !== undefined) checkKnownOptions('options', options, known);
   if (options?.timeout === undefined) return {};
   return { timeoutMs: parseDuration(options.timeout, 'timeout') };
-}
-
-/** Reads and proves `tls` or `secret` of a node with fixed peers, after `resolveOptions`. */
-export function memberTls(
-  options: Pick<ServerOptions, 'tls' | 'peers'> & SecretOptions,
-  log?: NodeLogger,
-): RenewableTls | undefined {
-  const derived = secretTls(options);
-  const tls = derived ? ({ ...derived, peerCertificates: 'id' } as const) : options.tls;
-  const node = Object.keys(options.peers).length === 1 ? 'single' : 'member';
-  return tls && provenTls(tls, node, log);
 }

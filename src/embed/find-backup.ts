@@ -7,7 +7,7 @@ import { withSource } from '../client/backup/backup-source.ts';
 import { inspectBackup, type BackupReport, type BackupSource } from '../client/index.ts';
 import { ETCD_SNAPSHOT_REMEDY } from '../protocol/index.ts';
 import { SnapshotImage } from '../server/index.ts';
-import { checkBackupOptions } from './backup-options.ts';
+import { checkBackupOptions } from './setup/backup-options.ts';
 import { onDemand } from './on-demand.ts';
 import { storageAt } from './open-backups.ts';
 
@@ -86,7 +86,7 @@ export async function* readStored(
   }
 }
 
-/** Opens the backup that the option `restore` names. That applies only while `backups` has none. */
+/** Opens the backup that the option `restore` names. */
 export async function sourceOfRestore(
   given: string,
   environment: Pick<BackupSearch, 'log'>,

@@ -10,6 +10,7 @@ type Method = (...parameters: unknown[]) => unknown;
  * not await them, so a rejected promise from one must be handled here.
  */
 const SYNCHRONOUS: readonly (keyof StateMachine)[] = [
+  'appliedIndex',
   'applyBatch',
   'applyUnanswered',
   'entriesToCompare',

@@ -1,196 +1,51 @@
-import { HoldfastError, optionNames, checkKnownOptions, type StopSettings } from '../base/index.ts';
-import type { RegistryOptions } from '../client/index.ts';
-import { registrySettings } from '../client/values/settings.ts';
-import { checkBackupOptions, type AutoBackupOptions } from './backup-options.ts';
-import { memberTls } from './embedded-node.ts';
-import { isEtcdOn } from './etcd-option.ts';
-import { exposureCheck, type SecretOptions } from './exposure.ts';
-import { httpBinding, type HttpOptions } from './http-options.ts';
-import { checkMachine } from './machine-option.ts';
+/** The entries: each resolves its options once, and gives the program a handle on a backend. */
+import { HoldfastError, type StopSettings } from '../base/index.ts';
+import { namedForNode } from '../client/embedded.ts';
+import type { ClientEnvironment } from '../client/index.ts';
+import { registrySettings, type RegistrySettings } from '../client/values/settings.ts';
+import { NodeLogger, type LogLevel, type NodeSettings, type StateMachine } from '../node/index.ts';
+import { callLog } from '../node/runtime/log-option.ts';
+import type { ServiceLimits } from '../server/index.ts';
+import { checkNotAborted } from '../server/lifecycle/start-error.ts';
+import { callGuarded, checkRealTimers, systemTimers } from '../system/index.ts';
+import type { BackendFacts, OpenBackend } from './backends/backend.ts';
+import { backendOf } from './backends/backend-of.ts';
+import { loggingTo } from './client-log.ts';
 import { nodeCode } from './node-loader.ts';
-import type { HoldfastNode } from './registry-node.ts';
-import type { ServerOptions, ServiceLimits } from '../server/index.ts';
-import { addressSchema, nodeIdSchema, reportedEtcdVersion } from '../protocol/index.ts';
-import { resolveOptions, type ResolvedOptions } from '../server/lifecycle/server-options.ts';
-import type { StateMachineNode } from './state-machine-node.ts';
-import { replicaTls, resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
-import type { HoldfastService, ServiceOptions } from './service/api.ts';
+import type { Stoppable } from './node-stop.ts';
+import { StartedNode, type HoldfastNode } from './registry-node.ts';
+import { warnOfSecondStart } from './second-start.ts';
+import type { HoldfastService } from './service/api.ts';
+import type { ServiceOptions } from './setup/options.ts';
 import { serviceNamed } from './service/process-services.ts';
 import { callerOf } from './service/reloads.ts';
-import { resolveShutdown, type ShutdownOptions } from './shutdown/options.ts';
-import type { Stoppable } from './node-stop.ts';
+import { admitSetup } from './setup/admit.ts';
+import { thisHost } from './setup/host.ts';
+import { checkNodeNames, checkServiceNames, hasThread } from './setup/options.ts';
+import type { AnyOptions, NodeOptions, ReplicaOptions } from './setup/options.ts';
+import type { ServeThreadOptions, ThreadOptions } from './setup/options.ts';
+import { resolveSetup } from './setup/resolve.ts';
+import type { FixedSetup, ReplicaSetup } from './setup/setup.ts';
+import { resolveShutdown } from './shutdown/options.ts';
 import { Participant } from './shutdown/participant.ts';
 import { startWithShutdown } from './shutdown/process-shutdown.ts';
-import { serveNode } from './thread/serve-thread.ts';
-import { startThreadNode, type ThreadOptions } from './thread/start-thread.ts';
-import { NodeLogger, type NodeSettings, type StateMachine } from '../node/index.ts';
-import { warnOfSecondStart } from './second-start.ts';
-
-/** The options of every node. */
-export interface StartOptions
-  extends
-    SecretOptions,
-    Omit<ServerOptions, 'peers' | 'limits' | 'serviceLimits' | 'machines' | 'audit'> {
-  /**
-   * The initial members with their addresses, this node included: the same list on each node.
-   * Absent: this node is a single-node cluster. Empty: it joins an existing cluster, once it has
-   * been added there with `addMember`.
-   */
-  readonly peers?: Readonly<Record<string, string>>;
-  /**
-   * Serves HTTP: probes, metrics, and a page that shows the cluster. `true`: on the node's own
-   * port. Off by default.
-   */
-  readonly http?: boolean | Partial<HttpOptions>;
-  /**
-   * Takes SIGTERM and SIGINT, from this call on. At a signal your service drains, a replica hands
-   * its role over meanwhile, the node stops, and the process exits. A `start` that still waits is
-   * given up, and never settles. Off by default: the node then touches no signal.
-   */
-  readonly shutdown?: boolean | ShutdownOptions;
-}
-
-/** A node of the locking registry. */
-export interface RegistryNodeOptions
-  extends
-    StartOptions,
-    AutoBackupOptions,
-    Pick<ServerOptions, 'limits' | 'serviceLimits' | 'machines' | 'audit'> {
-  /** Options for this node's own `registry`. */
-  readonly registry?: RegistryOptions;
-  /**
-   * Serves a part of etcd's v3 API over gRPC on the node's own port, so that etcd's clients can use
-   * the registry. Off by default.
-   */
-  readonly etcd?: boolean;
-  /**
-   * The version of etcd that `/version` and `Status` report, for clients that demand a certain one.
-   * It changes no behaviour. `3.5.24` by default.
-   */
-  readonly etcdVersion?: string;
-  readonly stateMachine?: undefined;
-}
-
-/** One of many identical processes, which discover each other and decide which hold the data. */
-export interface ReplicaOptions
-  extends DiscoveryOptions, Omit<RegistryNodeOptions, NotForReplicas | 'listen'> {}
-
-const NOT_FOR_REPLICAS = ['id', 'peers', 'routes', 'environment', 'stateMachine'] as const;
-type NotForReplicas = (typeof NOT_FOR_REPLICAS)[number];
-
-/**
- * The options of a node on its own thread. Pass `registry` and `shutdown` to `Holdfast.start`
- * instead.
- */
-export type ServeThreadOptions =
-  | Omit<NodeOptions<undefined>, 'registry' | 'shutdown' | 'stateMachine'>
-  | Omit<ReplicaOptions, 'registry' | 'shutdown'>;
-
-/** A node with your own state machine. */
-export interface StateMachineNodeOptions extends StartOptions {
-  /** The state machine: the same class with the same configuration on every node. */
-  readonly stateMachine: StateMachine;
-  readonly registry?: undefined;
-}
-
-/**
- * The options of `start`. One signature covers both kinds of nodes, so that the compiler reports a
- * mistake once: with two overloads, it would also reject every use of the node.
- */
-interface NodeOptions<Machine extends StateMachine | undefined> extends Omit<
-  RegistryNodeOptions,
-  'listen' | 'registry' | 'stateMachine'
-> {
-  /**
-   * Where to listen, `host:port`; port 0 selects a free port. Absent: at this node's address in
-   * `peers`.
-   */
-  readonly listen?: string;
-  /** Options for this node's own `registry`. */
-  readonly registry?: RegistryOptions | undefined;
-  /**
-   * A state machine of your own in place of the registry: the same class with the same
-   * configuration on every node.
-   */
-  readonly stateMachine?: Machine;
-}
-
-type AnyOptions = NodeOptions<StateMachine | undefined>;
-type NamedOptions = (RegistryNodeOptions | StateMachineNodeOptions) & Pick<ServerOptions, 'peers'>;
+import type { StateMachineNode } from './state-machine-node.ts';
+import { environmentWith } from './thread/real-environment.ts';
+import { serveBackend } from './thread/serve-thread.ts';
+import { threadCode } from './thread/service-thread.ts';
 
 /** The node that `start` resolves to. */
 type NodeWith<Machine> = Machine extends undefined ? HoldfastNode : StateMachineNode;
 
-const ofAll = {
-  listen: true,
-  advertise: true,
-  clusterName: true,
-  store: true,
-  settings: true,
-  tls: true,
-  secret: true,
-  insecure: true,
-  holdLevel: true,
-  skipEntries: true,
-  http: true,
-  log: true,
-  logLevel: true,
-  signal: true,
-  shutdown: true,
-} as const;
-const ofStart = { id: true, peers: true, routes: true, environment: true, ...ofAll } as const;
-const ofRegistry = {
-  limits: true,
-  serviceLimits: true,
-  registry: true,
-  machines: true,
-  audit: true,
-  backups: true,
-  adopts: true,
-  backupInterval: true,
-  etcd: true,
-  etcdVersion: true,
-} as const;
-const REGISTRY_NAMES = optionNames<RegistryNodeOptions>({
-  ...ofStart,
-  ...ofRegistry,
-  stateMachine: true,
-});
-const ofReplica = {
-  discover: true,
-  create: true,
-  voters: true,
-  zone: true,
-  handOver: true,
-  ephemeral: true,
-  manualRecovery: true,
-  restore: true,
-  ...ofAll,
-  ...ofRegistry,
-} as const;
-const REPLICA_NAMES = optionNames<ReplicaOptions>(ofReplica);
-const { clusterName: _name, signal: _signal, ...ofService } = ofReplica;
-const SERVICE_NAMES = optionNames<ServiceOptions>({
-  ...ofService,
-  endpoints: true,
-  data: true,
-  thread: true,
-  user: true,
-  password: true,
-  token: true,
-});
-const THREAD_NAMES = optionNames<ThreadOptions>({
-  thread: true,
-  registry: true,
-  log: true,
-  signal: true,
-  shutdown: true,
-});
-const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
-  ...ofStart,
-  registry: true,
-  stateMachine: true,
-});
+type AnyNode = (HoldfastNode | StateMachineNode) & Stoppable;
+
+/** How a node starts, and what is known of its stop before that. */
+interface Starter {
+  readonly stop: StopSettings;
+  readonly start: (signal: AbortSignal) => Promise<AnyNode>;
+}
+
+const NO_HOSTS = (): void => undefined;
 
 /**
  * Returns this process's part in the service with that name: the same object at each call, also in
@@ -205,7 +60,7 @@ const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
  * await node.start();
  */
 function service(name: string, options?: ServiceOptions): HoldfastService {
-  if (options !== undefined) checkKnownOptions('Holdfast.service', options, SERVICE_NAMES);
+  checkServiceNames(options);
   return serviceNamed(name, options, () => callerOf(service));
 }
 
@@ -213,8 +68,9 @@ function service(name: string, options?: ServiceOptions): HoldfastService {
  * Starts a node in this process. Resolves when the node takes part in its cluster; it may not have
  * a leader yet. The first start of a cluster waits until all initial members have connected.
  *
- * With `discover` it starts a replica, and resolves when an orchestrator may stop another one. It
- * rejects with `wrong-version` if the cluster uses a level or machine version that this code lacks.
+ * With `discover` it starts a replica, and resolves when an orchestrator may stop another one. At
+ * the first deploy it waits for `holdfast init`. It rejects with `wrong-version` if the cluster
+ * uses a level or machine version that this code lacks.
  *
  * With `thread` the node runs in that Worker: see `Holdfast.serveThread`.
  *
@@ -226,46 +82,78 @@ function service(name: string, options?: ServiceOptions): HoldfastService {
  * await using node = await Holdfast.start({
  *   id: 'a',
  *   peers: { a: '10.0.0.1:7400', b: '10.0.0.2:7400', c: '10.0.0.3:7400' },
- *   store: new SqliteLogStore({ path: 'data/a.db' }),
+ *   secret: process.env.HOLDFAST_SECRET,
+ *   data: 'data/a',
  * });
  * await node.registry.put('config/rate', '100', { ttl: '10m' });
  */
 function start<Machine extends StateMachine | undefined = undefined>(
   options: NodeOptions<Machine> | ReplicaOptions | ThreadOptions,
 ): Promise<NodeWith<Machine>>;
-async function start(
-  options: AnyOptions | ReplicaOptions | ThreadOptions,
-): Promise<HoldfastNode | StateMachineNode> {
-  const shutdown = resolveShutdown((options as typeof options | undefined)?.shutdown);
-  if (shutdown === undefined) return startNode(options);
-  const participant = new Participant(shutdown, stopSettingsOf(options), new NodeLogger(options));
-  const node = await startWithShutdown(participant, (signal) => {
-    const given = options.signal === undefined ? [] : [options.signal];
-    return startNode({ ...options, signal: AbortSignal.any([signal, ...given]) });
-  });
+async function start(options: AnyOptions | ThreadOptions): Promise<AnyNode> {
+  const log = new NodeLogger({ ...options });
+  const starter = hasThread(options) ? inWorker(options, log) : onThisThread(options, log);
+  const shutdown = resolveShutdown(options.shutdown);
+  const given = options.signal === undefined ? [] : [options.signal];
+  if (shutdown === undefined) return await starter.start(AbortSignal.any(given));
+  const node = await startWithShutdown(new Participant(shutdown, starter.stop, log), (signal) =>
+    starter.start(AbortSignal.any([signal, ...given])),
+  );
   if ('discover' in options && options.discover !== undefined) warnOfSecondStart(node, options);
   return node;
 }
 
-/** Validates the options. Those of a node in a Worker are unknown until it has started. */
-function stopSettingsOf(options: AnyOptions | ReplicaOptions | ThreadOptions): StopSettings {
-  const what = 'Holdfast.start';
-  if (hasThread(options)) return { handOverMs: undefined, stopTimeoutMs: undefined };
-  const { handOverMs, node } = isReplica(what, options)
-    ? resolveDiscovery(options)
-    : { handOverMs: undefined, node: resolveOptions(namedOptions(what, options)) };
-  return { handOverMs, stopTimeoutMs: node.settings.stopTimeoutMs };
+function onThisThread(options: AnyOptions, log: NodeLogger): Starter {
+  const setup = nodeSetup('Holdfast.start', options, log);
+  return {
+    stop: setup.stop,
+    async start(signal) {
+      admitSetup(setup, log, true);
+      if (setup.mode === 'fixed' && setup.stateMachine !== undefined) {
+        return await (await nodeCode.load()).startStateMachineNode(setup, log, signal);
+      }
+      const backend = backendOf(setup, log);
+      const opened = await backend.open({ signal, hosts: NO_HOSTS });
+      const environment = setup.server.environment ?? loggingTo(log);
+      return nodeOn(opened, backend, { environment, settings: setup.registry, log });
+    },
+  };
 }
 
-async function startNode(
-  options: AnyOptions | ReplicaOptions | ThreadOptions,
-): Promise<(HoldfastNode | StateMachineNode) & Stoppable> {
-  if (hasThread(options)) return startThreadNode(options);
-  if (isReplica('Holdfast.start', options)) return (await nodeCode.load()).startReplica(options);
-  const named = namedOptions('Holdfast.start', options);
-  const { startRegistryNode, startStateMachineNode } = await nodeCode.load();
-  if (named.stateMachine === undefined) return (await startRegistryNode(named)).node;
-  return startStateMachineNode(named);
+function inWorker({ thread: worker, registry = {} }: ThreadOptions, given: NodeLogger): Starter {
+  checkRealTimers();
+  const settings = registrySettings(registry);
+  const log = given.unfiltered();
+  const environment = loggingTo(log);
+  return {
+    // The Worker has the settings of its node.
+    stop: { handOverMs: undefined, stopTimeoutMs: undefined },
+    async start(signal) {
+      const thread = environmentWith(worker, environment);
+      const { openInWorker } = await threadCode.load();
+      const opened = await openInWorker({ thread, settings, log }, { signal, hosts: NO_HOSTS });
+      const node = nodeOn(opened, opened.facts, { environment, settings, log });
+      if (signal.aborted) await node.stop();
+      checkNotAborted(signal);
+      return node;
+    },
+  };
+}
+
+function nodeOn(
+  opened: OpenBackend,
+  facts: BackendFacts,
+  program: { environment: ClientEnvironment; settings: RegistrySettings; log: NodeLogger },
+): AnyNode {
+  const { id: name } = opened.node!;
+  const settings = namedForNode(program, name);
+  return new StartedNode(opened, facts, { ...program, name, settings, timers: systemTimers });
+}
+
+/** @param what the function that has got the options */
+function nodeSetup(what: string, options: AnyOptions, log?: NodeLogger): FixedSetup | ReplicaSetup {
+  checkNodeNames(what, options);
+  return resolveSetup(options, { host: thisHost(), log }) as FixedSetup | ReplicaSetup;
 }
 
 /**
@@ -276,108 +164,35 @@ async function startNode(
  * @throws HoldfastError `invalid-argument` on the main thread, or when it is called twice
  * @example
  * // node.js
- * Holdfast.serveThread({ discover, create: true, store: new FileLogStore({ path }) });
+ * Holdfast.serveThread({ discover, data: '/data' });
  * // main.js
  * const node = await Holdfast.start({ thread: new Worker(new URL('node.js', import.meta.url)) });
  */
-function serveThread(given: ServeThreadOptions): void {
-  const what = 'Holdfast.serveThread';
-  serveNode(given, async (replaced) => {
-    const options: AnyOptions | ReplicaOptions = { ...given, ...replaced };
-    for (const name of ['registry', 'shutdown'] as const) {
-      if (options[name] === undefined) continue;
-      throw new HoldfastError('invalid-argument', `${what}: give ${name} to Holdfast.start`);
-    }
-    const { startRegistryNode, startReplica } = await nodeCode.load();
-    if (isReplica(what, options)) {
-      const { handOverMs } = resolveDiscovery(options);
-      return { node: await startReplica(options), handOverMs };
-    }
-    const named = namedOptions(what, options);
-    if (named.stateMachine === undefined) return await startRegistryNode(named);
-    const rule =
-      'a node on its own thread always runs the registry: pass your state machines in `machines`';
-    throw new HoldfastError('invalid-argument', `stateMachine: ${rule}`);
+function serveThread(options: ServeThreadOptions): void {
+  serveBackend((toProgram) => {
+    const { log: own, signal } = { ...options };
+    const toBoth = (level: LogLevel, line: string): void => {
+      toProgram!(level, line);
+      if (own) callGuarded('`log`', () => callLog(own, level, line));
+    };
+    const log = new NodeLogger({ ...options, ...(toProgram && { log: toBoth }) });
+    const setup = nodeSetup('Holdfast.serveThread', options, log);
+    checkForThread(options);
+    admitSetup(setup, log, true);
+    return { setup, backend: backendOf(setup, log), log, signal, environment: loggingTo(log) };
   });
 }
 
-/**
- * Whether the options have `thread`. If so, throws for any option that cannot be combined with it.
- */
-function hasThread(options: object): options is ThreadOptions {
-  const given: Readonly<Record<string, unknown>> = Object(options);
-  if (given['thread'] === undefined) return false;
-  const other = Object.keys(given).find((name) => !THREAD_NAMES.has(name));
-  if (other === undefined) return true;
-  const rule =
-    'only registry, log, signal and shutdown go with thread. Pass the other options ' +
-    'to Holdfast.serveThread, in the worker';
-  throw new HoldfastError('invalid-argument', `${other} cannot be used with thread: ${rule}`);
-}
-
-/**
- * Whether the options have `discover` or `create`. If so, throws for any option that replicas lack.
- */
-function isReplica(what: string, options: AnyOptions | ReplicaOptions): options is ReplicaOptions {
-  const given: Readonly<Record<string, unknown>> = Object(options);
-  if (given['discover'] === undefined && given['create'] === undefined) return false;
-  const other = NOT_FOR_REPLICAS.find((name) => given[name] !== undefined);
+function checkForThread(options: AnyOptions): void {
+  const other = ['registry', 'shutdown'].find((name) => Reflect.get(options, name) !== undefined);
   if (other !== undefined) {
-    const rule =
-      other === 'stateMachine'
-        ? 'replicas always run the registry: pass your state machines in `machines`'
-        : `replicas generate their own ids and find each other, so leave ${other} out`;
-    throw new HoldfastError(
-      'invalid-argument',
-      `${other} cannot be used with discover or create: ${rule}`,
-    );
+    const text = `Holdfast.serveThread: give ${other} to Holdfast.start`;
+    throw new HoldfastError('invalid-argument', text);
   }
-  checkKnownOptions(what, options, REPLICA_NAMES);
-  return true;
-}
-
-/** Checks the names of the options, and fills in the addresses that were left out. */
-function namedOptions(what: string, options: AnyOptions): NamedOptions {
-  if (typeof options !== 'object' || options === null) {
-    throw new HoldfastError('invalid-argument', `${what} takes an object of options`);
-  }
-  const { stateMachine, registry, ...others } = options;
-  const isRegistry = stateMachine === undefined;
-  if (!isRegistry && options.machines !== undefined) {
-    const rule = 'use only one: leave stateMachine out, and pass all state machines in `machines`';
-    throw new HoldfastError('invalid-argument', `machines and stateMachine: ${rule}`);
-  }
-  checkKnownOptions(what, options, isRegistry ? REGISTRY_NAMES : MACHINE_NAMES);
-  if (!isRegistry && registry !== undefined) {
-    const rule = 'a node runs the registry or a state machine of your own, not both';
-    throw new HoldfastError('invalid-argument', `registry and stateMachine: ${rule}`);
-  }
-  if (Array.isArray(options.peers)) {
-    const rule = "an object is expected, like { a: '10.0.0.1:7400', b: '10.0.0.2:7400' }";
-    throw new HoldfastError('invalid-argument', `peers: ${rule}`);
-  }
-  const listen = options.listen ?? options.peers?.[options.id];
-  if (listen === undefined) {
-    const ids = Object.keys(options.peers ?? {}).join(', ');
-    const lacking = ids === '' ? '' : `; peers lists ${ids}, but not '${options.id}'`;
-    const rule = `set listen to host:port, or give this node an address in peers${lacking}`;
-    throw new HoldfastError('invalid-argument', `listen: ${rule}`);
-  }
-  const peers = options.peers ?? singleNodePeers(options.id, options.advertise ?? listen);
-  // Report an invalid address in `peers` only once, not again as an error of `listen`.
-  const isOwn = options.listen !== undefined || addressSchema.safeParse(listen).success;
-  const common = { ...others, listen: isOwn ? listen : '127.0.0.1:0', peers };
-  if (!isRegistry) return { ...common, stateMachine };
-  return registry === undefined ? common : { ...common, registry };
-}
-
-/**
- * Returns the `peers` of a single-node cluster. It is empty if the id or address is invalid, so
- * that the mistake is not reported again as an error in `peers`.
- */
-function singleNodePeers(id: string, address: string): Readonly<Record<string, string>> {
-  const isRight = nodeIdSchema.safeParse(id).success && addressSchema.safeParse(address).success;
-  return isRight ? { [id]: address } : {};
+  if (Reflect.get(options, 'stateMachine') === undefined) return;
+  const rule =
+    'a node on its own thread always runs the registry: pass your state machines in `machines`';
+  throw new HoldfastError('invalid-argument', `stateMachine: ${rule}`);
 }
 
 /** The effective options of a node, with all defaults filled in. */
@@ -393,31 +208,17 @@ export interface CheckedOptions {
 
 /**
  * Validates the options as `start` does, without starting a node. The option `log` receives the
- * warnings about certificates and open ports.
+ * warnings about certificates.
  *
  * @throws HoldfastError `invalid-argument` for invalid options
  */
-function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
-  let resolved: Pick<ResolvedOptions, keyof CheckedOptions>;
-  const log = options?.log ? new NodeLogger({ log: options.log }) : undefined;
-  if (isReplica('Holdfast.check', options)) {
-    resolved = { ...resolveDiscovery(options).node, address: options.advertise ?? '' };
-    replicaTls(options, log);
-  } else {
-    const named = namedOptions('Holdfast.check', options);
-    if (named.stateMachine !== undefined) checkMachine(named.stateMachine);
-    resolved = resolveOptions(named);
-    memberTls(named, log);
-  }
-  const listen = options.listen ?? resolved.address;
-  exposureCheck(options, httpBinding(options.http, listen), log?.write)(listen);
-  registrySettings(options.registry ?? {});
+function check(options: AnyOptions): CheckedOptions {
+  const log = options?.log && new NodeLogger({ log: options.log });
+  const setup = nodeSetup('Holdfast.check', options, log);
   resolveShutdown(options.shutdown);
-  checkBackupOptions(options);
-  isEtcdOn(options.etcd);
-  reportedEtcdVersion(options.etcdVersion);
-  const { address, settings, serviceLimits } = resolved;
-  return { address, settings, serviceLimits };
+  const { address, settings, serviceLimits } = setup.server;
+  const own = setup.mode === 'replica' ? (setup.discovery.own.advertise ?? '') : address;
+  return { address: own, settings, serviceLimits };
 }
 
 /** Starts nodes in your process: see `Holdfast.service` and `Holdfast.start`. */

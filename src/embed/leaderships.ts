@@ -4,7 +4,7 @@ import { LeadershipFeed, type LeadershipOptions, type NodeLeadership } from './l
 
 export type { LeadershipOptions, NodeLeadership };
 
-/** What every node has beside its public members. */
+/** What a node with its own state machine has beside its public members. */
 export interface LeadingNode {
   readonly leading: Leaderships;
 }
@@ -44,8 +44,9 @@ export class Leaderships {
     this.#follower?.changed(this.#led?.term, lease);
   };
 
-  /** Passes these leaderships on to those of a service, which outlive this node. */
+  /** Passes these leaderships on to those of a handle, which outlive this node. */
   forwardTo(follower: Leaderships): void {
+    if (follower === this.#follower) return;
     this.#follower = follower;
     follower.changed(this.#led?.term, this.#led?.lease);
   }

@@ -44,7 +44,7 @@ export type Finish = (forMs: number, abortedMs?: number) => Promise<void>;
 /** The options of `effects` that the node's thread enforces. */
 export interface EffectLimits {
   readonly concurrency: number;
-  readonly timeoutMs: number | undefined;
+  readonly timeoutMs: number;
   readonly attempts: number;
 }
 
@@ -76,50 +76,39 @@ export interface LocalDefinition<Calls> {
   readonly callsOn: (machine: RawMachine, local: LocalMachine) => Calls;
 }
 
-interface HostRegistry {
+export interface HostRegistry {
   machineOf(name: string): unknown;
   serves(name: string): boolean;
 }
 
+interface MachinesHost extends Pick<
+  LocalMachine,
+  'status' | 'warn' | 'timers' | 'thread' | 'replacesHandler'
+> {
+  readonly registry: () => HostRegistry;
+  readonly leaderships: Leaderships;
+}
+
 /** Provides the `LocalMachine` handles of one node, and awaits their work when the node stops. */
 export class LocalMachines {
-  /** See `LocalMachine.replacesHandler`. */
-  replacesHandlers = false;
-  readonly registry: () => HostRegistry;
-  readonly #leaderships: Leaderships;
-  readonly #warn: LocalMachine['warn'];
-  readonly #timers: TimerSource;
-  readonly #thread: NodeThread | undefined;
+  readonly #host: MachinesHost;
   readonly #stopping = new AbortController();
   readonly #finishing = new Set<Finish>();
   readonly #machines = new Map<string, LocalMachine>();
 
-  constructor(
-    registry: () => HostRegistry,
-    leaderships: Leaderships,
-    warn: LocalMachine['warn'],
-    timers: TimerSource,
-    thread?: NodeThread,
-  ) {
-    this.#timers = timers;
-    this.#thread = thread;
-    this.#warn = warn;
-    this.registry = registry;
-    this.#leaderships = leaderships;
+  constructor(host: MachinesHost) {
+    this.#host = host;
   }
 
   /** Converts the definition for a client, adding the calls that only this node can serve. */
-  withLocal<Calls>(
-    { name, callsOn }: LocalDefinition<Calls>,
-    status: () => NodeStatus | undefined,
-  ): NamedMachine<Calls> {
+  withLocal<Calls>({ name, callsOn }: LocalDefinition<Calls>): NamedMachine<Calls> {
     if (typeof callsOn !== 'function') {
       throw new HoldfastError(
         'invalid-argument',
         '`machine` takes what defineStateMachine returned',
       );
     }
-    return { name, callsOver: (machine) => callsOn(machine, this.#find(name ?? '', status)) };
+    return { name, callsOver: (machine) => callsOn(machine, this.#find(name ?? '')) };
   }
 
   /**
@@ -134,29 +123,27 @@ export class LocalMachines {
 
   async #finish(forMs: number, abortedMs: number): Promise<void> {
     const limitMs = forMs + abortedMs + STOP_STEP_MS.recordEffects;
-    const cancel = this.#timers.setTimer(limitMs, () => this.#stopping.abort());
+    const cancel = this.#host.timers.setTimer(limitMs, () => this.#stopping.abort());
     const finished = Promise.all(Array.from(this.#finishing, (finish) => finish(forMs, abortedMs)));
     await Promise.race([finished, once(this.#stopping.signal, 'abort')]);
     cancel();
     this.#stopping.abort();
   }
 
-  #find(name: string, status: () => NodeStatus | undefined): LocalMachine {
+  #find(name: string): LocalMachine {
     const known = this.#machines.get(name);
     if (known !== undefined) return known;
+    const { registry, leaderships, warn, ...shared } = this.#host;
     const machine: LocalMachine = {
-      guest: () => this.registry().machineOf(name),
-      status,
-      replacesHandler: this.replacesHandlers,
-      isServed: () => this.registry().serves(name),
+      ...shared,
+      guest: () => registry().machineOf(name),
+      isServed: () => registry().serves(name),
       leaderships: ({ signal }) => {
         const { signal: stopping } = this.#stopping;
         const ends = signal === undefined ? stopping : AbortSignal.any([signal, stopping]);
-        return this.#leaderships.terms.read({ signal: ends });
+        return leaderships.terms.read({ signal: ends });
       },
-      warn: (text, fields) => this.#warn(`machine ${name}: ${text}`, { machine: name, ...fields }),
-      timers: this.#timers,
-      thread: this.#thread,
+      warn: (text, fields) => warn(`machine ${name}: ${text}`, { machine: name, ...fields }),
       beforeStop: (finish) => {
         this.#finishing.add(finish);
         return () => this.#finishing.delete(finish);

@@ -13,8 +13,8 @@ import type { LocalMachines } from './local-machines.ts';
 
 /** The work that a program does through its node. */
 interface ProgramWork {
-  /** Returns undefined until the node has one. `close` waits for jobs, and releases locks. */
-  readonly client: () => Pick<RegistryClient, 'jobs' | 'functions' | 'close'> | undefined;
+  /** `close` waits for jobs, and releases locks. */
+  readonly client?: Pick<RegistryClient, 'jobs' | 'functions' | 'close'>;
   readonly effects: Pick<LocalMachines, 'stop'>;
   readonly leaderships: Pick<Leaderships, 'end'>;
 }
@@ -55,7 +55,7 @@ export class NodeStop {
 
   /** Returns the plan for a signal that arrives now. */
   planAtSignal(serviceDrainMs: number): StopPlan {
-    const jobsDrainMs = this.#steps.program?.client()?.jobs.worker.drainMs;
+    const jobsDrainMs = this.#steps.program?.client?.jobs.worker.drainMs;
     return stopPlan({ ...this.#settings, jobsDrainMs, serviceDrainMs });
   }
 
@@ -64,19 +64,19 @@ export class NodeStop {
     this.shorten(plan);
     const { program, hurryBackups } = this.#steps;
     hurryBackups?.();
-    void program?.client()?.jobs.stop();
+    void program?.client?.jobs.stop();
     if (program !== undefined && plan.handOverMs > 0) void this.#beginHandOver(program);
   }
 
   /** After `prepare`: stops the calls of `Election.lead`, and gives any function `forMs`. */
   drainFunctions(forMs: number): void {
-    this.#steps.program?.client()?.functions.drain(forMs, lateFunctionsMs(this.#left));
+    this.#steps.program?.client?.functions.drain(forMs, lateFunctionsMs(this.#left));
   }
 
   /** @param handOverMs replaces a replica's option `handOver`, and bounds the drain of jobs */
   async stop(handOverMs?: number): Promise<void> {
     const { program, leave } = this.#steps;
-    const { jobs, functions } = program?.client() ?? {};
+    const { jobs, functions } = program?.client ?? {};
     if (handOverMs !== undefined) jobs?.worker.abortIn(handOverMs);
     const drained = jobs?.stop();
     const jobsDrainMs = jobs?.worker.isRunning === true ? jobs.worker.drainMs : undefined;
@@ -135,7 +135,7 @@ export class NodeStop {
     return this.#closing.run(async () => {
       if (effects !== undefined) await effects;
       program.leaderships.end();
-      await program.client()?.close();
+      await program.client?.close();
     });
   }
 }

@@ -16,6 +16,9 @@ const ignore = (): void => undefined;
  * from old revisions end with `compacted`. Running clients of the old cluster follow the new one if
  * it has the same name and their endpoints.
  *
+ * The state of a machine in place of the registry is stored unchanged. Each node passes it to
+ * `restore` at its start.
+ *
  * From a snapshot of etcd, the cluster gets the keys with their revisions and versions, the leases,
  * the users and the roles.
  *
@@ -31,5 +34,5 @@ const ignore = (): void => undefined;
 export async function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
   // While the code loads, a stream must neither throw nor drop its bytes for lack of a reader.
   if (options?.file instanceof Readable) options.file.on('error', ignore).on('readable', ignore);
-  return await (await nodeCode.load()).restore(options, 'restore');
+  return await (await nodeCode.load()).restore(options);
 }

@@ -10,6 +10,7 @@ import { withSource, type BackupSource } from '../client/backup/backup-source.ts
 import { defaultSettings } from '../node/index.ts';
 import { commandBytesFor, SnapshotImage, type RegistryLimits } from '../server/index.ts';
 import { onDemand } from './on-demand.ts';
+import { OpaqueState } from './opaque-state.ts';
 
 /** What a restore has imported from a snapshot of etcd. */
 export interface EtcdImport {
@@ -36,6 +37,13 @@ export interface RestoreSource {
   readonly clusterName: string;
   readonly ancestors: readonly string[];
   readonly etcd?: EtcdImport;
+  /** In place of `image`, for a machine that replaces the registry. */
+  readonly opaque?: {
+    readonly state: OpaqueState;
+    readonly machineVersion: number;
+    /** Cluster time in ms. */
+    readonly time: number;
+  };
 }
 
 type Passwords = Readonly<Record<string, string>>;
@@ -44,17 +52,22 @@ type Passwords = Readonly<Record<string, string>>;
 export function loadSource(
   source: BackupSource,
   passwords: Passwords | undefined,
+  accepted: 'any' | 'registry',
 ): Promise<RestoreSource> {
   return withSource(source, async ({ isOfEtcd, bytes, file }) => {
     if (isOfEtcd) return await loadEtcdSnapshot(file ?? bytes, passwords ?? {}).catch(ofEtcd);
-    const { report, image } = await loadBackup(bytes, new SnapshotImage());
+    const state = new OpaqueState(file);
+    const take = accepted === 'any' ? (chunk: Uint8Array): void => state.push(chunk) : undefined;
+    const { report, image, machineVersion } = await loadBackup(bytes, new SnapshotImage(), take);
     if (passwords !== undefined) {
       const text = 'a Holdfast backup includes its passwords: pass them only for an etcd snapshot';
       throw new HoldfastError('invalid-argument', text);
     }
     const { index, sessions, savedAt, clusterName } = report;
     const ancestors = ancestorsOfRestored(report.clusterId);
-    return { image, index, sessions, savedAt, clusterName, ancestors };
+    const loaded = { image, index, sessions, savedAt, clusterName, ancestors };
+    if (machineVersion === undefined) return loaded;
+    return { ...loaded, opaque: { state, machineVersion, time: report.clusterTime } };
   });
 }
 

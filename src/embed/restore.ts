@@ -1,7 +1,7 @@
 /** Restores a backup as the initial state of a new cluster. */
 import { createHash, randomUUID } from 'node:crypto';
 import { z } from 'zod';
-import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions, withBackup } from '../base/index.ts';
 import type { BackupSource } from '../client/index.ts';
 import { leadOf, writeSeed, type NodeId, type Seed, type SeedOptions } from '../node/index.ts';
 import { addressSchema, describeIssues, nodeIdSchema, plainRules } from '../protocol/index.ts';
@@ -45,7 +45,10 @@ export interface RestoredBackup {
   /** Identifies the cluster's initial state; part of its id. */
   readonly digest: string;
   readonly clusterName: string;
-  /** The lowest revision at which the new cluster can begin: see `bumpRevision`. */
+  /**
+   * The lowest revision at which the new cluster can begin: see `bumpRevision`. Like the counts, it
+   * is 0 for a machine in place of the registry.
+   */
   readonly revision: number;
   readonly keys: number;
   /** The number of etcd leases, which are restored with their keys. */
@@ -114,49 +117,44 @@ const schema = z.lazy(() =>
  * since the backup was taken.
  */
 export function restoreForReplica(options: RestoreOptions): Promise<RestoredBackup> {
-  return restore(options, 'bootstrap');
+  return restore(options, { operation: 'bootstrap' });
 }
 
-/**
- * `restoreBackup` for the backup of a store, which does not record its cluster's name. Without
- * `clusterName`, the new cluster takes the name that its node is started with.
- */
-export function restoreUnnamed(options: RestoreOptions): Promise<RestoredBackup> {
-  return restore(options, 'restore', '');
+/** What the caller knows beyond the backup. */
+export interface Circumstances extends Omit<SeedOptions, 'newStoreId'> {
+  /**
+   * Whether the backup is of a store, which does not record its cluster's name. Without
+   * `clusterName`, the new cluster then takes the name that its node is started with.
+   */
+  readonly isUnnamed?: boolean;
 }
 
 export async function restore(
   options: RestoreOptions,
-  operation: NonNullable<SeedOptions['operation']>,
-  defaultName?: string,
+  { isUnnamed = false, ...seeding }: Circumstances = {},
 ): Promise<RestoredBackup> {
   checkKnownOptions('restoreBackup', options, NAMES);
   const { file, store, passwords } = options;
   const parsed = schema.safeParse(options, plainRules);
   if (!parsed.success) throw invalid(describeIssues(parsed.error));
   const { id, peers, bumpRevision, clusterName } = parsed.data;
-  const source = await loadSource(file, passwords);
-  const { image, ancestors, etcd } = source;
-  // Raise the log index too: session ids are log indexes, and like revisions must not be reused.
-  const index = source.index + Math.max(bumpRevision, DEFAULT_BUMP);
-  if (!Number.isSafeInteger(index)) {
-    throw invalid(
-      `bumpRevision is too large: added to log index ${source.index}, it exceeds 2^53 - 1`,
-    );
-  }
-  const state = raised(image, source.index, bumpRevision);
+  const isOfReplica = seeding.operation === 'bootstrap';
+  const source = await loadSource(file, passwords, isOfReplica ? 'registry' : 'any');
+  const { ancestors, etcd } = source;
+  const { index, state, digest } = initialState(source, bumpRevision);
   const highest = Math.max(index, state.summary.revision);
   const seed: Seed = {
-    digest: digestOf(index, ancestors, state.chunks()),
-    ancestors,
-    clusterName: clusterName ?? defaultName ?? source.clusterName,
+    digest,
+    ancestors: isOfReplica ? withBackup(ancestors, digest) : ancestors,
+    clusterName: clusterName ?? (isUnnamed ? '' : source.clusterName),
     id: id as NodeId,
     peers: new Map(Object.entries(peers).map(([peer, at]) => [peer as NodeId, at])),
     index: index as Seed['index'],
     time: state.summary.time,
-    lead: leadOf(highest, source.savedAt, operation === 'bootstrap'),
+    lead: leadOf(highest, source.savedAt, isOfReplica),
+    machineVersion: source.opaque?.machineVersion,
   };
-  await writeSeed(store, seed, asAsync(state.chunks()), { newStoreId: randomUUID(), operation });
+  await writeSeed(store, seed, asAsync(state.chunks()), { ...seeding, newStoreId: randomUUID() });
   return {
     digest: seed.digest,
     clusterName: seed.clusterName,
@@ -166,6 +164,30 @@ export async function restore(
     endedSessions: source.sessions - state.summary.sessions,
     ...(etcd && { etcd }),
   };
+}
+
+/** Resolves to the digest of the state with which `restoreForReplica` begins a cluster. */
+export async function digestOfRestore(file: BackupSource): Promise<string> {
+  return initialState(await loadSource(file, undefined, 'registry'), DEFAULT_BUMP).digest;
+}
+
+function initialState(source: RestoreSource, bumpRevision: number) {
+  // Raise the log index too: session ids are log indexes, and like revisions must not be reused.
+  const index = source.index + Math.max(bumpRevision, DEFAULT_BUMP);
+  if (!Number.isSafeInteger(index)) {
+    throw invalid(
+      `bumpRevision is too large: added to log index ${source.index}, it exceeds 2^53 - 1`,
+    );
+  }
+  if (source.opaque !== undefined) {
+    const { state, machineVersion, time } = source.opaque;
+    const summary = { revision: 0, keys: 0, sessions: 0, time };
+    const hashed = [Buffer.from(`version ${machineVersion}\n`), state.digest];
+    const digest = digestOf(index, source.ancestors, hashed);
+    return { index, state: { summary, chunks: () => state.chunks() }, digest };
+  }
+  const state = raised(source.image, source.index, bumpRevision);
+  return { index, state, digest: digestOf(index, source.ancestors, state.chunks()) };
 }
 
 function raised(
@@ -194,7 +216,9 @@ function digestOf(
   return hash.digest('hex');
 }
 
-async function* asAsync(chunks: Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* asAsync(
+  chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
   yield* chunks;
 }
 

@@ -1,52 +1,42 @@
-import {
-  HoldfastError,
-  isBytes,
-  optionNames,
-  type Consistency,
-  type StopPlan,
-} from '../base/index.ts';
-import { onAbort } from '../system/index.ts';
-import {
-  NodeControls,
-  callOptions,
-  type EmbeddedNode,
-  type NodeContext,
-  type WaitOptions,
-  memberTls,
-} from './embedded-node.ts';
+/** A node that replicates the user's own state machine, in place of the registry. */
+import { HoldfastError, isBytes, optionNames, SharedCall } from '../base/index.ts';
+import type { Consistency, StopPlan } from '../base/index.ts';
+import type { BackupOptions } from '../client/index.ts';
+import { knownOptions } from '../client/values/option-names.ts';
+import type { LogStore } from '../log-store/index.ts';
 import {
   createNode,
-  NodeLogger,
+  isResumable,
   SlowMachineMonitor,
   systemEnvironment,
   type CallResult,
+  type CreatedNode,
   type Environment,
+  type NodeLogger,
   type NodeOptions,
-  type RaftNode,
   type StateMachine,
   type StateVerification,
 } from '../node/index.ts';
-import { guardedMachine } from './guarded-machine.ts';
-import { openHttpListener, type ListenerOptions, type HttpListener } from './http-listener.ts';
-import { machineView } from './http-view.ts';
-import { Leaderships } from './leaderships.ts';
-import { NodeStop, type Stoppable } from './node-stop.ts';
-import {
-  resolveOptions,
-  type ResolvedOptions,
-  type ServerOptions,
-} from '../server/lifecycle/server-options.ts';
-import { checkMachine } from './machine-option.ts';
-import { nodeBudgets } from '../server/lifecycle/state-budget.ts';
-import { StartLog } from '../server/lifecycle/start-log.ts';
+import type { ResolvedOptions } from '../server/lifecycle/server-options.ts';
 import { checkNotAborted, startError } from '../server/lifecycle/start-error.ts';
+import { StartLog } from '../server/lifecycle/start-log.ts';
 import { resolvePort } from '../server/lifecycle/start-server.ts';
-import {
-  TcpTransport,
-  tcpLimitsOf,
-  type RenewableTls,
-  type TcpTransportOptions,
-} from '../transport/index.ts';
+import { nodeBudgets } from '../server/lifecycle/state-budget.ts';
+import { rejectingStartOn } from '../server/lifecycle/stored-kind.ts';
+import { onAbort } from '../system/index.ts';
+import { RenewableTls, TcpTransport, tcpLimitsOf } from '../transport/index.ts';
+import { onOwnStore } from './backends/own-store.ts';
+import { callOptions, ControlledNode } from './embedded-node.ts';
+import type { EmbeddedNode, WaitOptions } from './embedded-node.ts';
+import { guardedMachine } from './guarded-machine.ts';
+import { Leaderships, type LeadershipOptions, type NodeLeadership } from './leaderships.ts';
+import type { LeadingNode } from './leaderships.ts';
+import { machineBackup } from './machine-backup.ts';
+import { NodeStop, type Stoppable } from './node-stop.ts';
+import { openHttpListener, type HttpListener } from './serving/http-listener.ts';
+import { machineView } from './serving/http-view.ts';
+import { raftControls } from './serving/raft-controls.ts';
+import type { FixedSetup } from './setup/setup.ts';
 
 export interface QueryOptions extends WaitOptions {
   /** How fresh the state that the query reads must be; `linearizable` by default. */
@@ -85,36 +75,44 @@ export interface StateMachineNode extends EmbeddedNode {
 const VERIFY_NAMES = optionNames<StateVerifyOptions>({ timeout: true, values: true });
 const QUERY_NAMES = optionNames<QueryOptions>({ timeout: true, consistency: true });
 
-type Options = ServerOptions & ListenerOptions & { readonly stateMachine: StateMachine };
+/** What the node is made of. */
+interface Parts {
+  readonly resolved: ResolvedOptions;
+  readonly stateMachine: StateMachine;
+  readonly store: LogStore;
+  readonly log: NodeLogger;
+  readonly tls: RenewableTls | undefined;
+  readonly listener: HttpListener;
+}
 
-export async function startStateMachineNode(given: Options): Promise<StateMachineNode & Stoppable> {
-  const { signal, stateMachine } = given;
-  checkMachine(stateMachine);
-  checkNotAborted(signal);
-  const resolved = await resolvePort(resolveOptions(given));
-  checkNotAborted(signal);
-  const log = new NodeLogger(given);
-  const tls = memberTls(given, log);
-  const options = { ...given, ...(tls && { tls }) };
-  const listener = await openHttpListener(options, resolved.serviceLimits, log);
-  const leaderships = new Leaderships(resolved.id);
-  const around = { leaderships, tls, log, connections: listener.connections };
-  let node: MachineNode;
-  try {
-    // The constructor may throw, since it reads the configuration of the user's state machine.
-    node = new MachineNode(options, resolved, listener.onHttp, around);
-  } catch (error) {
-    listener.close();
-    throw error;
-  }
-  const startLog = new StartLog(resolved.id, log, options);
-  void node.stopped.then(() => listener.close());
-  const abort = (): void => void node.stop();
-  const ignoreAbort = onAbort(signal, abort);
+export function startStateMachineNode(
+  setup: FixedSetup,
+  log: NodeLogger,
+  signal: AbortSignal,
+): Promise<StateMachineNode & Stoppable> {
+  return onOwnStore(setup, log, async (store) => {
+    const resolved = await resolvePort(setup.server);
+    checkNotAborted(signal);
+    const tls = resolved.tls && new RenewableTls(resolved.tls, log);
+    const listener = await openHttpListener(setup, { log, tls, signal });
+    const parts = { resolved, stateMachine: setup.stateMachine!, store, log, tls, listener };
+    return await begin(parts, signal).catch((error: unknown) => {
+      listener.close();
+      throw error;
+    });
+  });
+}
+
+async function begin(parts: Parts, signal: AbortSignal): Promise<MachineNode> {
+  // The constructor may throw, since it reads the configuration of the user's state machine.
+  const node = new MachineNode(parts);
+  const startLog = new StartLog(parts.resolved, parts.log);
+  const ignoreAbort = onAbort(signal, () => void node.stop());
   try {
     // The signal may have been aborted while the port for HTTP was opened.
     checkNotAborted(signal);
-    await node.begin(listener);
+    await node.begin(parts);
+    return node;
   } catch (error) {
     await node.stop();
     throw startError(error, signal);
@@ -122,57 +120,59 @@ export async function startStateMachineNode(given: Options): Promise<StateMachin
     startLog.end();
     ignoreAbort();
   }
-  node.showOn(listener, resolved.clusterName, tls);
-  return node;
 }
 
-class MachineNode extends NodeControls implements StateMachineNode {
-  readonly address: string;
+class MachineNode extends ControlledNode implements StateMachineNode, LeadingNode {
   readonly stopped: Promise<HoldfastError | undefined>;
   readonly stopper: NodeStop;
-  readonly #node: RaftNode;
   readonly stateMachine: StateMachine;
+  readonly leading: Leaderships;
+  readonly #node: CreatedNode;
+  readonly #clusterName: string;
   readonly #environment: Environment;
   readonly #slowMonitor: SlowMachineMonitor;
-  #over: (why: HoldfastError | undefined) => void = () => {};
+  readonly #stopping = new SharedCall();
+  #failure: HoldfastError | undefined;
+  #over!: (why: HoldfastError | undefined) => void;
 
-  constructor(
-    options: Options,
-    resolved: ResolvedOptions,
-    onHttp: HttpListener['onHttp'],
-    around: NodeContext,
-  ) {
-    const { leaderships, tls, log, connections } = around;
-    const environment = options.environment ?? systemEnvironment(log);
-    const transport = { onHttp, connections, ...(tls && { tls }) };
-    const node = assemble(options, resolved, environment, transport, {
-      onFatal: (why) => this.#over(why),
-      onLeadership: leaderships.changed,
+  constructor(parts: Parts) {
+    const { resolved, log, tls, listener } = parts;
+    const { id, address, settings, environment = systemEnvironment(log) } = resolved;
+    const leading = new Leaderships(id);
+    const node = assemble(parts, environment, {
+      onFatal: (why) => void this.#fail(why),
+      onLeadership: leading.changed,
     });
-    super(() => node, around);
+    const { connections } = listener;
+    super(raftControls(() => node, { address, leading, tls, log, connections }));
+    this.stateMachine = parts.stateMachine;
     this.#node = node;
-    this.stateMachine = options.stateMachine;
+    this.#clusterName = resolved.clusterName;
+    this.leading = leading;
     this.#environment = environment;
-    this.#slowMonitor = new SlowMachineMonitor({ environment, settings: resolved.settings });
-    this.address = resolved.address;
+    this.#slowMonitor = new SlowMachineMonitor({ environment, settings });
     this.stopper = new NodeStop(
-      { handOverMs: undefined, stopTimeoutMs: resolved.settings.stopTimeoutMs },
+      { handOverMs: undefined, stopTimeoutMs: settings.stopTimeoutMs },
       { now: () => environment.now(), leave: (plan) => this.#leave(plan) },
     );
-    this.stopped = new Promise((resolve) => {
-      this.#over = resolve;
-    });
-    void this.stopped.then(() => leaderships.end());
+    this.stopped = new Promise((resolve) => (this.#over = resolve));
+    void this.stopped.then(() => leading.end());
+    void this.stopped.then(() => listener.close());
   }
 
-  begin(listener: HttpListener): Promise<void> {
+  async begin({ resolved, tls, listener }: Parts): Promise<void> {
     listener.starting(() => this.#node.status().unhealthy);
-    return this.#node.start();
+    await this.#node.start();
+    const view = machineView(this.#node, resolved.clusterName, tls);
+    listener.started({ ...view, metrics: () => this.metrics() });
   }
 
-  showOn(listener: HttpListener, clusterName: string, tls: RenewableTls | undefined): void {
-    const view = machineView(this.#node, clusterName, tls);
-    listener.started({ ...view, metrics: () => this.metrics() });
+  leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership> {
+    return this.leading.read(options);
+  }
+
+  stop(): Promise<void> {
+    return this.#stopping.run(() => this.stopper.stop());
   }
 
   propose(command: Uint8Array, options?: WaitOptions): Promise<Uint8Array> {
@@ -217,25 +217,38 @@ class MachineNode extends NodeControls implements StateMachineNode {
     return this.#node.compareStates({ ...callOptions(options, VERIFY_NAMES), values });
   }
 
+  backup(options: BackupOptions = {}): AsyncIterable<Uint8Array> {
+    knownOptions('backup', options);
+    const { timeout } = options;
+    const waiting = callOptions(timeout === undefined ? undefined : { timeout });
+    return machineBackup(this.#node, this.#clusterName, { ...options, ...waiting });
+  }
+
   async #leave({ snapshotMs }: StopPlan): Promise<void> {
     const saving = this.#node.saveForRestart(undefined, snapshotMs);
     // Await only if needed: any `await` delays the stop, and the node would accept commands
     // proposed right after `stop`.
     if (saving !== undefined) await saving;
     await this.#node.stop();
-    this.#over(undefined);
+    this.#over(this.#failure);
+  }
+
+  /** Ends with the error once the store is closed, so that the program can open it again. */
+  async #fail(why: HoldfastError): Promise<void> {
+    this.#failure = why;
+    this.leading.end();
+    await this.#node.stop();
+    this.#over(why);
   }
 }
 
 function assemble(
-  options: Options,
-  resolved: ResolvedOptions,
+  { resolved, stateMachine, store, tls, listener }: Parts,
   environment: Environment,
-  port: Pick<TcpTransportOptions, 'onHttp' | 'tls' | 'connections'>,
   hooks: Pick<NodeOptions, 'onFatal' | 'onLeadership'>,
-): RaftNode {
-  const { store, stateMachine } = options;
+): CreatedNode {
   const { id, clusterName, address, peers, routes, settings, listen } = resolved;
+  const port = { onHttp: listener.onHttp, connections: listener.connections, ...(tls && { tls }) };
   const limits = tcpLimitsOf(settings);
   const transport = new TcpTransport({ ...listen, environment, routes, limits, ...port });
   return createNode({
@@ -246,10 +259,16 @@ function assemble(
     store,
     transport,
     stateMachine: guardedMachine(stateMachine),
+    mayKeepState: true,
+    mayAwaitSnapshot: true,
+    // The applied index of another cluster's database then lies outside this cluster's log.
+    beginsAtDate: isResumable(stateMachine),
+    checkStoredKind: rejectingStartOn('registry'),
     environment,
     settings,
-    logBudget: nodeBudgets(options).logBudget,
+    logBudget: nodeBudgets({ store, settings: resolved.chosenSettings }).logBudget,
     skipEntries: resolved.skipEntries,
+    protection: resolved.protection,
     ...hooks,
   });
 }

@@ -10,14 +10,17 @@ const SCHEDULE_DEAD_LETTERS = 100;
 /** What is kept of an error while memory is short. */
 const SHORT_ERROR_CHARS = 40;
 
-/** @param result its JSON, if the job is to be kept */
-export function succeed(queues: Queues, job: Job, result: string | undefined): void {
+/**
+ * @param result its JSON, if the job is to be kept
+ * @param error why the result is missing
+ */
+export function succeed(queues: Queues, job: Job, result?: string, error?: string): void {
   const { state, date } = queues;
   const queue = queues.edit(job.queue);
   queue.succeeded += 1;
   queue.lastSuccess = date;
   if (result === undefined) queues.remove(job);
-  else end(queues, job, { lane: Lane.done, token: 0, error: undefined, detail: result });
+  else end(queues, job, { lane: Lane.done, token: 0, error, detail: result });
   const rule = withKey(state, 'ruleKeys', job);
   if (rule?.isSuspect) queues.change(rule, { isSuspect: undefined });
   trimDone(queues, job.queue);

@@ -82,7 +82,8 @@ function endRun(queues: Queues, end: unknown): string | undefined {
   if (!isOwn && call.denial('write', queue) !== undefined) return undefined;
   if (state.trial.token === token) state.trial = NO_TRIAL;
   if (outcome === 'done') {
-    succeed(queues, job, detail);
+    const hasError = error !== '' && queues.has('resultErrors');
+    succeed(queues, job, detail, hasError ? text(error, 'error') : undefined);
     widenTrial(queues, job);
   } else if (outcome === 'returned') giveBack(queues, job, delay === 0 ? undefined : retryAt);
   else {

@@ -1,6 +1,7 @@
 /** A `LogStore` over any `LogBackend`, with all logic that is independent of the storage. */
 import { HoldfastError, messageOf } from '../base/index.ts';
 import type { Entry, LogIndex, Metadata, SnapshotMeta, Term } from '../raft/index.ts';
+import { resultOf, runAwaiting, type Awaiting } from './awaiting.ts';
 import type { LogBackend, StoredState } from './backend.ts';
 import type {
   LogDump,
@@ -10,9 +11,10 @@ import type {
   SnapshotReader,
   WriteBatch,
 } from './contract.ts';
-import { BACKENDS } from './driver-access.ts';
-import { closedStore, invalidArgument, writeFailure } from './errors.ts';
+import { BACKENDS, READ_ONLY_OPENERS } from './driver-access.ts';
+import { closedStore, invalidArgument, readOnlyStore, writeFailure } from './errors.ts';
 import { conflictWithSnapshot, LogSummary } from './log-summary.ts';
+import { PendingCalls } from './pending-calls.ts';
 import type { StoredSnapshot } from './record-codec.ts';
 import { SnapshotCatalog } from './snapshot-catalog.ts';
 import { checkDeleteRange, checkWrite, emptyLog } from './write-check.ts';
@@ -26,11 +28,13 @@ interface OpenState {
   readonly storeId: string;
   readonly queue: WriteQueue;
   readonly snapshots: SnapshotCatalog;
+  /** The reads of entries in progress. A commit that removes entries waits for them. */
+  readonly reads: PendingCalls;
   log: LogPosition;
   metadata: Metadata | undefined;
   /** The commit in progress, if it removes entries. Reads wait for it. */
   removal: Promise<void> | undefined;
-  /** The error that every write throws once a commit has failed. */
+  /** The error that every write throws: once a commit has failed, or if the store is read-only. */
   failure: HoldfastError | undefined;
   /**
    * Whether reads throw `failure` too. Set if the failed commit may have removed entries, whose
@@ -77,8 +81,11 @@ export class BackedLogStore implements LogStore {
     const summary = new LogSummary();
     try {
       const visit = (entry: Entry): void => summary.add(entry);
-      const stored = await this.#backend.open(options.newStoreId, visit, options.newMetadata);
-      const recovered = await this.#recover(stored, summary);
+      const { newStoreId, newMetadata, readOnly = false } = options;
+      const stored = await (readOnly
+        ? this.#openReadOnly(visit)
+        : this.#backend.open(newStoreId, visit, newMetadata));
+      const recovered = await this.#recover(stored, summary, readOnly);
       this.#phase = 'open';
       return recovered;
     } catch (error) {
@@ -88,19 +95,25 @@ export class BackedLogStore implements LogStore {
     }
   }
 
-  async #recover(stored: StoredState, found: LogSummary): Promise<RecoveredLog> {
+  #openReadOnly(visit: (entry: Entry) => void): Promise<StoredState> {
+    const open = READ_ONLY_OPENERS.get(this.#backend);
+    if (open !== undefined) return open(visit);
+    const rule = `the ${this.kind} store cannot be opened read-only, since its driver may write`;
+    throw invalidArgument(`${rule}: open a copy of its data without readOnly, and call dump()`);
+  }
+
+  async #recover(stored: StoredState, found: LogSummary, readOnly: boolean): Promise<RecoveredLog> {
     const snapshot = stored.snapshot?.meta;
     const repaired = [...stored.repaired];
     const conflict = conflictWithSnapshot(found, snapshot);
-    let summary = found;
-    if (conflict !== undefined) {
+    const summary = conflict === undefined ? found : new LogSummary();
+    if (conflict !== undefined && !readOnly) {
       await this.#backend.commit({
         metadata: undefined,
         truncateFrom: found.first,
         entries: [],
         compactThrough: undefined,
       });
-      summary = new LogSummary();
       repaired.push(`${conflict}. The snapshot replaces these entries: no action is needed`);
     }
     const empty = emptyLog(snapshot?.index ?? 0);
@@ -110,10 +123,11 @@ export class BackedLogStore implements LogStore {
       storeId: stored.storeId,
       queue: new WriteQueue(),
       snapshots: new SnapshotCatalog(this.#backend, stored.snapshot, stored.nextSnapshotId),
+      reads: new PendingCalls(),
       log,
       metadata: stored.metadata,
       removal: undefined,
-      failure: undefined,
+      failure: readOnly ? readOnlyStore() : undefined,
       isUnreadable: false,
     };
     return {
@@ -147,13 +161,13 @@ export class BackedLogStore implements LogStore {
     if (state.failure !== undefined) throw state.failure;
     const checked = checkWrite(state.log, batch);
     if (checked === undefined) return undefined;
-    const pending = this.#poisoning(state, () => this.#backend.commit(checked.change));
+    const { change } = checked;
+    const removes = change.truncateFrom !== undefined || change.compactThrough !== undefined;
+    const commit = (): void | Promise<void> => this.#backend.commit(change);
+    const pending = this.#poisoning(state, removes ? () => state.reads.after(commit) : commit);
     if (pending === undefined) return this.#settle(state, checked);
     const settled = pending.then(() => this.#settle(state, checked));
-    const { change } = checked;
-    if (change.truncateFrom !== undefined || change.compactThrough !== undefined) {
-      state.removal = settled;
-    }
+    if (removes) state.removal = settled;
     return settled;
   }
 
@@ -205,11 +219,11 @@ export class BackedLogStore implements LogStore {
     await state.queue.run(() => this.#apply(state, checkDeleteRange(state.log, from, through)));
   }
 
-  getEntry(index: LogIndex): Promise<Entry | undefined> {
-    return this.#reading(({ log }) => {
-      if (!(index >= log.first && index <= log.last)) return undefined;
-      return this.#backend.read(index, index, 0)[0];
-    });
+  async getEntry(index: LogIndex): Promise<Entry | undefined> {
+    const entries = await this.#reading(({ log }) =>
+      index >= log.first && index <= log.last ? this.#backend.read(index, index, 0) : [],
+    );
+    return entries[0];
   }
 
   slice(from: LogIndex, through: LogIndex, maxBytes: number): Promise<readonly Entry[]> {
@@ -227,24 +241,25 @@ export class BackedLogStore implements LogStore {
     });
   }
 
-  lastEntry(): Promise<Entry | undefined> {
-    return this.#reading(({ log }) => {
-      return log.first > log.last ? undefined : this.#backend.read(log.last, log.last, 0)[0];
-    });
+  async lastEntry(): Promise<Entry | undefined> {
+    const entries = await this.#reading(({ log }) =>
+      log.first > log.last ? [] : this.#backend.read(log.last, log.last, 0),
+    );
+    return entries[0];
   }
 
   /**
    * Waits until no commit is removing entries, then runs `read`. No `await` may come between that
    * check and `read`, because the next commit could begin there.
    */
-  async #reading<T>(read: (state: OpenState) => T): Promise<T> {
+  async #reading<T>(read: (state: OpenState) => T | Promise<T>): Promise<T> {
     let state = this.#opened();
     while (state.removal !== undefined) {
       await state.removal.catch(() => {});
       state = this.#opened();
     }
     if (state.isUnreadable) throw state.failure!;
-    return read(state);
+    return state.reads.track(read(state));
   }
 
   lastIndex(): LogIndex {
@@ -302,11 +317,16 @@ export class BackedLogStore implements LogStore {
   }
 
   dump(): Promise<LogDump> {
-    return this.#reading(({ log, storeId, snapshots }) => {
-      const { first, last } = log;
-      const entries = first > last ? [] : this.#backend.read(first, last, Infinity);
-      return { storeId, metadata: this.getMetadata(), snapshot: snapshots.current, entries };
-    });
+    return this.#reading((state) => runAwaiting(this.#dump(state)));
+  }
+
+  *#dump({ log, storeId, snapshots }: OpenState): Awaiting<LogDump> {
+    const { first, last } = log;
+    // Taken before the read, during which they may change.
+    const metadata = this.getMetadata();
+    const snapshot = snapshots.current;
+    const entries = first > last ? [] : yield* resultOf(this.#backend.read(first, last, Infinity));
+    return { storeId, metadata, snapshot, entries };
   }
 
   close(): Promise<void> {
@@ -322,6 +342,7 @@ export class BackedLogStore implements LogStore {
     try {
       await state?.snapshots.close();
       await state?.queue.idle();
+      await state?.reads.settled();
       await this.#backend.close();
     } finally {
       this.#state = undefined;

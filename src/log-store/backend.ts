@@ -35,8 +35,9 @@ export interface LogChange {
 /**
  * The storage layer under `BackedLogStore`.
  *
- * Commits never overlap. During a commit, reads may arrive unless it removes entries. Snapshot
- * chunks may arrive too: those of one snapshot in order, those of two snapshots concurrently.
+ * Commits never overlap. A commit that removes entries overlaps no read of entries; any other may.
+ * Snapshot chunks may arrive during a commit too: those of one snapshot in order, those of two
+ * snapshots concurrently. Reads that return promises may overlap each other.
  *
  * Errors are thrown as `HoldfastError`: `disk-full`, `disk-failed`, `corrupt-data`, `data-in-use`,
  * `data-directory`. A commit may also throw the system's own error. A method that completes
@@ -60,7 +61,11 @@ export interface LogBackend extends OwnershipCheck {
    * Reads and verifies the entries `from` to `through`, which are in the log: at least one, and
    * then as many as fit into `maxBytes` of data.
    */
-  read(from: number, through: number, maxBytes: number): readonly Entry[];
+  read(
+    from: number,
+    through: number,
+    maxBytes: number,
+  ): readonly Entry[] | Promise<readonly Entry[]>;
   /**
    * Stores one chunk of a snapshot that is not current yet. The bytes may be reused once this has
    * finished.
@@ -69,7 +74,7 @@ export interface LogBackend extends OwnershipCheck {
   /** Makes a snapshot with all its chunks current, atomically and durably. */
   commitSnapshot(snapshot: StoredSnapshot): void | Promise<void>;
   /** Reads and verifies the data of a stored chunk. */
-  readChunk(id: number, position: number): Uint8Array;
+  readChunk(id: number, position: number): Uint8Array | Promise<Uint8Array>;
   /** Deletes the chunks of a snapshot that is not current. This need not be durable. */
   deleteChunks(id: number): void | Promise<void>;
   /** Closes the storage. Idempotent. */

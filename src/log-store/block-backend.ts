@@ -1,15 +1,18 @@
 /** A log made of blocks, over any `BlockMedium`: encodes, verifies and splits the blocks. */
+import { isPromise } from '../base/index.ts';
 import type { Entry, Metadata } from '../raft/index.ts';
 import { AcknowledgedMark, readAcknowledged, type Acknowledged } from './acknowledged-mark.ts';
+import type { AwaitedMedium, MediumReader } from './awaited-medium.ts';
+import { resultOf, runAwaiting, type Awaiting } from './awaiting.ts';
 import type { LogBackend, LogChange, StoredState } from './backend.ts';
 import { BlockLog, nextEntry } from './block-log.ts';
-import type { LogBounds } from './block-log.ts';
+import type { LogBounds, SplitBlocks } from './block-log.ts';
 import type { BlockChange, BlockMedium, RecordName, StoredRecord } from './block-medium.ts';
 import { REPORTED_AS } from './block-verify.ts';
 import { RECORD_OVERHEAD_BYTES, RecordReader } from './entry-codec.ts';
 import { dataDirectoryError } from './directory.ts';
-import { DRIVER_SETTERS } from './driver-access.ts';
-import { corruptDataError, readingRecord, writeFailure } from './errors.ts';
+import { DRIVER_SETTERS, READ_ONLY_OPENERS } from './driver-access.ts';
+import { corruptDataError, readingRecord, recordFailure, writeFailure } from './errors.ts';
 import {
   CHUNK_BYTES,
   decodeChunk,
@@ -34,16 +37,26 @@ import { chunkCount } from './snapshot-catalog.ts';
  */
 const IDS_LEFT_OUT = 2;
 
+const NO_BLOCKS: SplitBlocks = new Map();
+
+/** What an opened storage holds. */
+interface Loaded extends Pick<StoredState, 'storeId' | 'metadata' | 'snapshot'> {
+  readonly head: StoreHead | undefined;
+}
+
+function presentBlock(first: number, bytes: Uint8Array | undefined): Uint8Array {
+  if (bytes === undefined) throw corruptDataError('entry', 'it is missing', first);
+  return bytes;
+}
+
 /** A `LogBackend` on top of a `BlockMedium`. It encodes entries in blocks, with checksums. */
 export class BlockBackend implements LogBackend {
   readonly kind: string;
-  #medium: BlockMedium;
+  #medium: AwaitedMedium;
+  /** Takes the place of the medium while the storage is open read-only. */
+  #reader: MediumReader | undefined;
   #log: BlockLog;
   #metadata: Metadata | undefined;
-  /** The plain identity record, while the stored one still holds the metadata of a new store. */
-  #plainIdentity: StoredRecord | undefined;
-  /** Whether the record `metadata` is durable, so that the one in the identity is not needed. */
-  #hasStoredMetadata = false;
   #hasSnapshot = false;
   /** Whether the stored `head` record, which states where the log ends, lags behind the log. */
   #isHeadStale = false;
@@ -56,17 +69,16 @@ export class BlockBackend implements LogBackend {
   constructor(medium: BlockMedium) {
     this.kind = medium.kind;
     this.#medium = medium;
-    this.#log = this.#emptyLog();
-    DRIVER_SETTERS.set(this, (replacement) => void (this.#medium = replacement(this.#medium)));
+    this.#log = new BlockLog(medium.mostCleared);
+    DRIVER_SETTERS.set(this, (replacement) => {
+      this.#medium = replacement(this.#medium as BlockMedium);
+    });
+    if (this.#medium.openReader === undefined) return;
+    READ_ONLY_OPENERS.set(this, (visit) => this.#openReadOnly(visit));
   }
 
-  #emptyLog(): BlockLog {
-    const readBlock = (first: number): Uint8Array => {
-      const bytes = this.#medium.readBlock(first);
-      if (bytes === undefined) throw corruptDataError('entry', 'it is missing', first);
-      return bytes;
-    };
-    return new BlockLog(readBlock, this.#medium.mostCleared);
+  get #source(): MediumReader {
+    return this.#reader ?? this.#medium;
   }
 
   async open(
@@ -75,16 +87,31 @@ export class BlockBackend implements LogBackend {
     newMetadata?: Metadata,
   ): Promise<StoredState> {
     const repaired = await this.#medium.open(encodeIdentity(newStoreId, newMetadata));
-    const identity = this.#decoded('identity', decodeIdentity);
+    const { storeId, metadata, snapshot, head } = await this.#load(visit);
+    this.#mark = this.#openMark(storeId);
+    this.#mark?.write(this.#held(this.#log.bounds.last));
+    const nextSnapshotId = await this.#removeStaged(snapshot?.id);
+    await this.#settle(head);
+    return { storeId, metadata, snapshot, nextSnapshotId, repaired };
+  }
+
+  async #openReadOnly(visit: (entry: Entry) => void): Promise<StoredState> {
+    this.#reader = await this.#medium.openReader?.();
+    const { storeId, metadata, snapshot } = await this.#load(visit);
+    return { storeId, metadata, snapshot, nextSnapshotId: Infinity, repaired: [] };
+  }
+
+  /** Reads and verifies everything that is stored, and writes nothing. */
+  async #load(visit: (entry: Entry) => void): Promise<Loaded> {
+    const identity = await this.#decoded('identity', decodeIdentity);
     if (identity === undefined) throw corruptDataError('identity', 'it is missing');
     const { storeId } = identity;
-    this.#plainIdentity = identity.metadata && { name: 'identity', bytes: encodeIdentity(storeId) };
-    const metadata = this.#decoded('metadata', decodeMetadata);
-    const snapshot = this.#decoded('snapshot', decodeStoredSnapshot);
-    this.#log = this.#emptyLog();
+    const metadata = await this.#decoded('metadata', decodeMetadata);
+    const snapshot = await this.#decoded('snapshot', decodeStoredSnapshot);
+    this.#log = new BlockLog(this.#medium.mostCleared);
     this.#isHeadStale = false;
     this.#lastTerm = 0;
-    const head = this.#decoded('head', decodeHead);
+    const head = await this.#decoded('head', decodeHead);
     const mark = this.#readMark(storeId);
     let termAtMark: number | undefined;
     const visitAll = (entry: Entry): void => {
@@ -92,21 +119,16 @@ export class BlockBackend implements LogBackend {
       if (entry.index === mark?.last) termAtMark = entry.term;
       visit(entry);
     };
-    await this.#medium.scanBlocks((first, bytes) => {
+    await this.#source.scanBlocks((first, bytes) => {
       if (first < (head?.first ?? 0)) this.#log.addCompacted(first, bytes);
       else this.#recoverBlock(first, bytes, visitAll);
     });
     this.#metadata = metadata;
-    this.#hasStoredMetadata = metadata !== undefined;
     this.#hasSnapshot = snapshot !== undefined;
     this.#checkHead(head);
     if (mark !== undefined) this.#checkMark(mark, termAtMark, snapshot?.meta.index ?? 0);
-    this.#mark = this.#openMark(storeId);
-    this.#mark?.write(this.#held(this.#log.bounds.last));
     if (snapshot !== undefined) await this.#verifySnapshot(snapshot);
-    const nextSnapshotId = await this.#removeStaged(snapshot?.id);
-    await this.#settle(head);
-    return { storeId, metadata: metadata ?? identity.metadata, snapshot, nextSnapshotId, repaired };
+    return { storeId, metadata: metadata ?? identity.metadata, snapshot, head };
   }
 
   /**
@@ -129,11 +151,13 @@ export class BlockBackend implements LogBackend {
     }
   }
 
-  #decoded<T>(name: RecordName, decode: (bytes: Uint8Array) => T): T | undefined {
-    return readingRecord(REPORTED_AS[name], () => {
-      const bytes = this.#medium.getRecord(name);
+  async #decoded<T>(name: RecordName, decode: (bytes: Uint8Array) => T): Promise<T | undefined> {
+    try {
+      const bytes = await this.#source.getRecord(name);
       return bytes === undefined ? undefined : decode(bytes);
-    });
+    } catch (error) {
+      throw recordFailure(REPORTED_AS[name], error);
+    }
   }
 
   #recoverBlock(first: number, bytes: Uint8Array, visit: (entry: Entry) => void): void {
@@ -234,13 +258,21 @@ export class BlockBackend implements LogBackend {
     const pauses = new ScanPauses();
     let size = 0;
     for (let position = 0; position < chunkCount(snapshot.size); position++) {
-      const { length } = readingRecord('snapshot', () => this.readChunk(snapshot.id, position));
+      const length = await this.#chunkLength(snapshot.id, position);
       size += length;
       const rest = pauses.after(length);
       if (rest !== undefined) await rest;
     }
     if (size !== snapshot.size) {
       throw corruptDataError('snapshot', `only ${size} of ${snapshot.size} bytes are present`);
+    }
+  }
+
+  async #chunkLength(id: number, position: number): Promise<number> {
+    try {
+      return (await this.readChunk(id, position)).length;
+    } catch (error) {
+      throw recordFailure('snapshot', error);
     }
   }
 
@@ -263,7 +295,21 @@ export class BlockBackend implements LogBackend {
   }
 
   commit(change: LogChange): void | Promise<void> {
-    const plan = this.#log.plan(change);
+    const removes = change.truncateFrom !== undefined || change.compactThrough !== undefined;
+    return removes ? runAwaiting(this.#commitRemoval(change)) : this.#commit(change, NO_BLOCKS);
+  }
+
+  /** Reads the blocks of which a part stays, and then commits. */
+  *#commitRemoval(change: LogChange): Awaiting<void> {
+    const split = new Map<number, Uint8Array>();
+    for (const first of this.#log.keysSplitBy(change)) {
+      split.set(first, presentBlock(first, yield* resultOf(this.#source.readBlock(first))));
+    }
+    yield* resultOf(this.#commit(change, split));
+  }
+
+  #commit(change: LogChange, split: SplitBlocks): void | Promise<void> {
+    const plan = this.#log.plan(change, split);
     const records: StoredRecord[] = [];
     if (change.metadata !== undefined) {
       records.push({ name: 'metadata', bytes: encodeMetadata(change.metadata) });
@@ -277,8 +323,7 @@ export class BlockBackend implements LogBackend {
       change.truncateFrom === undefined &&
       change.compactThrough === undefined &&
       bounds.first === this.#log.bounds.first;
-    const { detectsLostTail, headMayWait } = this.#medium;
-    const defersHead = onlyAppends && (detectsLostTail ?? headMayWait) === true;
+    const defersHead = onlyAppends && this.#medium.detectsLostTail === true;
     if (!defersHead) records.push(this.#head(bounds));
     // Clear the flag until the commit succeeds. After a failure the stored `head` record is
     // unknown, and `close` must not overwrite it.
@@ -287,7 +332,6 @@ export class BlockBackend implements LogBackend {
     this.#mark?.lower(held, change.truncateFrom !== undefined);
     const over = (): void => {
       this.#isHeadStale = defersHead;
-      this.#hasStoredMetadata ||= change.metadata !== undefined;
       this.#log.settle(plan);
       this.#mark?.write(held);
     };
@@ -323,11 +367,22 @@ export class BlockBackend implements LogBackend {
     return { name: 'head', bytes: encodeHead({ first, last, hasMetadata, hasSnapshot }) };
   }
 
-  read(from: number, through: number, maxBytes: number): readonly Entry[] {
+  read(
+    from: number,
+    through: number,
+    maxBytes: number,
+  ): readonly Entry[] | Promise<readonly Entry[]> {
+    return runAwaiting(this.#readEntries(from, through, maxBytes));
+  }
+
+  *#readEntries(from: number, through: number, maxBytes: number): Awaiting<readonly Entry[]> {
     const entries: Entry[] = [];
     let left = maxBytes;
     for (const block of this.#log.blocks(from, through)) {
-      const reader = new RecordReader(block.bytes);
+      const found = this.#source.readBlock(block.first);
+      // `resultOf` for every block would slow the reading of small ones by a fifth.
+      const bytes = isPromise(found) ? yield* resultOf(found) : found;
+      const reader = new RecordReader(presentBlock(block.first, bytes));
       for (let index = block.first; index <= Math.min(block.last, through); index++) {
         if (index < from) {
           readingRecord('entry', () => reader.skip(), index);
@@ -366,8 +421,12 @@ export class BlockBackend implements LogBackend {
     return this.#write({ records, removed: [], added: [] });
   }
 
-  readChunk(id: number, position: number): Uint8Array {
-    const bytes = this.#medium.readChunk(id, position);
+  readChunk(id: number, position: number): Uint8Array | Promise<Uint8Array> {
+    return runAwaiting(this.#readChunk(id, position));
+  }
+
+  *#readChunk(id: number, position: number): Awaiting<Uint8Array> {
+    const bytes = yield* resultOf(this.#source.readChunk(id, position));
     if (bytes === undefined) {
       throw corruptDataError('snapshot', `chunk ${position} is missing`);
     }
@@ -381,25 +440,11 @@ export class BlockBackend implements LogBackend {
 
   async close(): Promise<void> {
     if (this.#isHeadStale) await this.#tryToWriteHead();
-    await this.#tryToWritePlainIdentity();
     this.#mark?.close();
     this.#mark = undefined;
-    await this.#medium.close();
-  }
-
-  /**
-   * Lets releases up to 0.4.0 open a store that was created with metadata. Ignores a failure, since
-   * a driver need not replace an identity: the stored one stays valid.
-   */
-  async #tryToWritePlainIdentity(): Promise<void> {
-    const identity = this.#hasStoredMetadata ? this.#plainIdentity : undefined;
-    this.#hasStoredMetadata = false;
-    if (identity === undefined) return;
-    try {
-      await this.#write({ records: [identity], removed: [], added: [] });
-    } catch {
-      // The next `close` tries again.
-    }
+    const source = this.#source;
+    this.#reader = undefined;
+    await source.close();
   }
 
   async #writeHead(): Promise<void> {

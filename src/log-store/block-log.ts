@@ -32,6 +32,9 @@ export interface LogBounds {
   readonly last: number;
 }
 
+/** The bytes of the stored blocks that a change splits, by their keys. */
+export type SplitBlocks = ReadonlyMap<number, Uint8Array>;
+
 /** How a change affects the blocks. */
 interface BlockPlan {
   readonly removed: readonly KeyRange[];
@@ -127,12 +130,10 @@ export class BlockLog {
   readonly #compacted: Pick<StoredBlock, 'first' | 'size'>[] = [];
   /** Bytes written since compacted blocks were last removed. */
   #writtenBytes = 0;
-  readonly #readBlock: (first: number) => Uint8Array;
   readonly #maxCleared: number | undefined;
 
-  /** `readBlock` must throw for a missing block. `mostCleared` is `BlockMedium.mostCleared`. */
-  constructor(readBlock: (first: number) => Uint8Array, mostCleared: number | undefined) {
-    this.#readBlock = readBlock;
+  /** `mostCleared` is `BlockMedium.mostCleared`. */
+  constructor(mostCleared: number | undefined) {
     this.#maxCleared = mostCleared;
   }
 
@@ -167,15 +168,31 @@ export class BlockLog {
     return low;
   }
 
-  #load(position: number): Block {
-    const { first, last } = this.#blocks[position]!;
-    return { first, last, bytes: this.#readBlock(first) };
+  /** The bounds of the blocks from the one that holds `from` through the one with `through`. */
+  *blocks(from: number, through: number): Generator<LogBounds> {
+    const end = this.#find(through);
+    for (let position = this.#find(from); position <= end; position++) {
+      yield this.#blocks[position]!;
+    }
   }
 
-  /** Blocks from the one that holds `from` through the one that holds `through`. */
-  *blocks(from: number, through: number): Generator<Block> {
-    const end = this.#find(through);
-    for (let position = this.#find(from); position <= end; position++) yield this.#load(position);
+  /** The keys of the stored blocks of which a change may keep only a part: at most two. */
+  keysSplitBy({ truncateFrom, compactThrough }: LogChange): number[] {
+    const keys: number[] = [];
+    if (truncateFrom !== undefined) {
+      const { first } = this.#blocks[this.#find(truncateFrom)]!;
+      if (first < truncateFrom) keys.push(first);
+    }
+    if (compactThrough !== undefined && compactThrough < this.bounds.last) {
+      const { first } = this.#blocks[this.#find(compactThrough + 1)]!;
+      if (first <= compactThrough && !keys.includes(first)) keys.push(first);
+    }
+    return keys;
+  }
+
+  #withBytes(position: number, split: SplitBlocks): Block {
+    const { first, last } = this.#blocks[position]!;
+    return { first, last, bytes: split.get(first)! };
   }
 
   /** The keys of the blocks at positions `from` to `to`, exclusive. */
@@ -183,7 +200,8 @@ export class BlockLog {
     return this.#blocks.slice(from, to).map((block) => block.first);
   }
 
-  plan(change: LogChange): BlockPlan {
+  /** `split` must have the blocks that `keysSplitBy` names. */
+  plan(change: LogChange, split: SplitBlocks): BlockPlan {
     const added: Block[] = [];
     const removed: KeyRange[] = [];
     let keptTo = this.#blocks.length;
@@ -192,13 +210,13 @@ export class BlockLog {
       const { first } = this.#blocks[keptTo]!;
       removed.push(rangeOf(this.#keys(keptTo, this.#blocks.length)));
       if (first < change.truncateFrom) {
-        added.push(sliceBlock(this.#load(keptTo), first, change.truncateFrom - 1));
+        added.push(sliceBlock(this.#withBytes(keptTo, split), first, change.truncateFrom - 1));
       }
     }
     packBlocks(change.entries, added);
     const { compactThrough } = change;
     const keptFrom =
-      compactThrough === undefined ? 0 : this.#compact(compactThrough, keptTo, added);
+      compactThrough === undefined ? 0 : this.#compact(compactThrough, keptTo, added, split);
     const isEmpty = keptFrom === keptTo && added.length === 0;
     // Remove all compacted blocks if the log becomes empty. Recovery recognizes them by lying
     // before the log's first entry, and an empty log has none.
@@ -214,13 +232,13 @@ export class BlockLog {
    * Plans a compaction through index `through`. Updates `added`: drops its compacted entries, or
    * prepends the remainder of a split block. Returns how many existing blocks are dropped.
    */
-  #compact(through: number, keptTo: number, added: Block[]): number {
+  #compact(through: number, keptTo: number, added: Block[], split: SplitBlocks): number {
     let keptFrom = 0;
     while (keptFrom < keptTo && this.#blocks[keptFrom]!.last <= through) keptFrom++;
     if (keptFrom < keptTo) {
       const { first, last } = this.#blocks[keptFrom]!;
       if (first > through) return keptFrom;
-      added.unshift(sliceBlock(this.#load(keptFrom), through + 1, last));
+      added.unshift(sliceBlock(this.#withBytes(keptFrom, split), through + 1, last));
       return keptFrom + 1;
     }
     while (added.length > 0 && added[0]!.last <= through) added.shift();

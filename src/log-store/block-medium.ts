@@ -75,8 +75,6 @@ export interface MediumTailCheck {
    * The store reads this property before each commit.
    */
   readonly detectsLostTail?: boolean;
-  /** @deprecated The former name of `detectsLostTail`. */
-  readonly headMayWait?: boolean;
   /**
    * The path of an extra file, for a driver that cannot detect every lost write by itself. The
    * store records there how much it has acknowledged, and compares that with the log when it opens.

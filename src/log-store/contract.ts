@@ -22,6 +22,12 @@ export interface OpenOptions {
    * first write, and a crash just before that write leaves an empty store without a mark.
    */
   readonly newMetadata?: Metadata | undefined;
+  /**
+   * Opens an existing store without changing it. Reads give what a normal `open` would recover, and
+   * writes reject. `open` rejects with `data-directory` if there is no store, and with
+   * `invalid-argument` if the store has no such mode.
+   */
+  readonly readOnly?: boolean | undefined;
 }
 
 /** What `open` has found and repaired. */
@@ -91,8 +97,7 @@ export interface CorruptionDetails {
 /**
  * The core of a `LogStore`: an atomic write, a read of entries, and one current snapshot.
  *
- * To write a store, implement `BlockMedium` instead. `BackedLogStore` and `BlockBackend` make a
- * whole `LogStore` of it.
+ * To write a store, implement `ByteStore` instead. `logStoreOn` makes a whole `LogStore` of it.
  */
 export interface BasicLogStore {
   /** A short name for status and messages: `sqlite`, `level`, `file`, `memory`, or your own. */

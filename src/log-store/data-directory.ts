@@ -6,7 +6,6 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
 import { checkPath } from '../system/typed-path.ts';
-import { warnOnce } from '../system/warnings.ts';
 
 export type DurableKind = 'sqlite' | 'level' | 'file';
 export type StoreKind = DurableKind | 'memory';
@@ -20,7 +19,7 @@ export const STORE_NAMES: Readonly<Record<DurableKind, string>> = {
 };
 /** The optional packages that the stores need, with the versions to install. */
 export const DRIVERS = {
-  sqlite: { name: 'better-sqlite3', version: 12 },
+  sqlite: { name: 'better-sqlite3', version: 13 },
   level: { name: 'classic-level', version: 3 },
 } as const;
 const CLASS_NAMES: Readonly<Record<DurableKind, string>> = {
@@ -32,7 +31,12 @@ const CLASS_NAMES: Readonly<Record<DurableKind, string>> = {
 export const STORE_MARKER = 'HOLDFAST';
 
 /** What a service keeps in its data directory besides a store. */
-export const SERVICE_FILES = { holder: 'holdfast-holder', record: 'holdfast-store.json' } as const;
+export const SERVICE_FILES = {
+  holder: 'holdfast-holder',
+  // Release 0.8.0 accepts only names that begin with one of the others.
+  mark: 'holdfast-holder.json',
+  record: 'holdfast-store.json',
+} as const;
 
 export function isServiceFile(name: string): boolean {
   return Object.values(SERVICE_FILES).some((own) => name.startsWith(own));
@@ -56,7 +60,8 @@ export function storeKindsIn(directory: string): DurableKind[] {
   return kinds.filter((kind) => existsSync(join(directory, STORE_NAMES[kind])));
 }
 
-const BESIDE_SQLITE = /^holdfast\.db-(wal|shm|journal|acknowledged|probe|owner.*|snapshot-.+)$/;
+const BESIDE_SQLITE =
+  /^holdfast\.db-(wal|shm|journal|acknowledged|probe|holder\.json|owner.*|snapshot-.+)$/;
 
 /** Whether a name in a data directory belongs to the store of this kind. */
 export function isPartOfStore(name: string, kind: DurableKind): boolean {
@@ -105,9 +110,10 @@ export function checkNoCutOffRecovery(directory: string): void {
 export function storePath(path: string, kind: DurableKind): string {
   checkPath(CLASS_NAMES[kind], path);
   if (path === ':memory:') {
-    const rule = `${CLASS_NAMES[kind]} takes ':memory:' as a path, and keeps its data on the disk`;
-    const remedy = "use MemoryLogStore from 'holdfast', or write './:memory:' to keep these data";
-    warnOnce('HOLDFAST_MEMORY_PATH', `${rule}: ${remedy}`);
+    const rule = `${CLASS_NAMES[kind]} keeps its data on the disk, so ':memory:' is no valid path`;
+    const remedy =
+      "use MemoryLogStore from 'holdfast', or write './:memory:' to open a store of that name";
+    throw new HoldfastError('invalid-argument', `${rule}: ${remedy}`);
   }
   checkNoCutOffRecovery(basename(path) === STORE_NAMES[kind] ? dirname(path) : path);
   if (existsSync(join(path, STORE_MARKER))) return path;

@@ -27,9 +27,6 @@ export function dataDirectoryError(path: string, error: unknown): HoldfastError 
   );
 }
 
-/** @deprecated Use `dataDirectoryError`. */
-export const unusablePlace: typeof dataDirectoryError = (...given) => dataDirectoryError(...given);
-
 /** Lists a folder. One that is missing or unreadable counts as empty. */
 export function namesIn(folder: string): string[] {
   try {

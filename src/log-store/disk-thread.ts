@@ -101,7 +101,8 @@ export class DiskThread {
     } catch {
       return;
     }
-    this.#worker.on('error', () => this.#setState(ABSENT)).unref();
+    const ended = (): void => this.#setState(ABSENT);
+    this.#worker.on('error', ended).on('exit', ended).unref();
   }
 
   get hasTask(): boolean {
@@ -129,6 +130,11 @@ export class DiskThread {
   call(call: DiskCall): Promise<void> {
     this.#port.postMessage(call, []);
     return this.#run(0);
+  }
+
+  /** A task that is still running fails. */
+  end(): void {
+    void this.#worker?.terminate();
   }
 
   async #run(waitMs: number): Promise<void> {

@@ -1,5 +1,6 @@
-/** Gives the conformance suite access to the driver inside a store, without a public member. */
-import type { LogBackend } from './backend.ts';
+/** Gives the package access to the layers inside a store, without public members. */
+import type { Entry } from '../raft/index.ts';
+import type { LogBackend, StoredState } from './backend.ts';
 import type { BlockMedium } from './block-medium.ts';
 import type { LogStore } from './contract.ts';
 
@@ -10,6 +11,11 @@ export const BACKENDS: WeakMap<LogStore, LogBackend> = new WeakMap();
 
 /** For each `BlockBackend`, a function that replaces its driver. */
 export const DRIVER_SETTERS: WeakMap<LogBackend, Replace> = new WeakMap();
+
+type OpenReadOnly = (visit: (entry: Entry) => void) => Promise<StoredState>;
+
+/** For each `BlockBackend` whose driver has that mode, the read-only form of its `open`. */
+export const READ_ONLY_OPENERS: WeakMap<LogBackend, OpenReadOnly> = new WeakMap();
 
 /**
  * Replaces the driver of a closed store by `wrap(driver)`, and returns that. Returns undefined for

@@ -19,9 +19,6 @@ export function corruptDataError(
   );
 }
 
-/** @deprecated Use `corruptDataError`. */
-export const corruptData: typeof corruptDataError = (...given) => corruptDataError(...given);
-
 /**
  * The error for a native driver that was built for another version of Node.js or another machine,
  * or not built at all; undefined for any other error.
@@ -31,8 +28,12 @@ export function driverFailure(driver: string, error: unknown): HoldfastError | u
   const isNotLoaded = Object(error).code === NOT_LOADED;
   if (!isNotLoaded && !NOT_BUILT.test(text)) return undefined;
   const what = `the driver ${driver} does not load in Node.js ${process.version}`;
-  // Do not suggest `npm rebuild`: in npm 12 it builds nothing unless the project allows it.
-  const remedy = `run: npm run install --prefix node_modules/${driver}`;
+  // Version 13 of SQLite's driver comes compiled. Do not suggest `npm rebuild`: in npm 12 it builds
+  // nothing unless the project allows it.
+  const remedy =
+    driver === 'better-sqlite3'
+      ? `run: npm install ${driver}@13`
+      : `run: npm run install --prefix node_modules/${driver}`;
   return new HoldfastError('wrong-driver', `${what}: ${remedy} (${text.split('\n')[0]})`, {
     cause: error,
   });
@@ -71,9 +72,22 @@ export function readFailure(kind: string, error: unknown): HoldfastError {
 }
 
 /**
- * Runs `read`, and converts a decoding error into `corrupt-data` for this record, or into
- * `wrong-version` if a newer release wrote the record. A `HoldfastError` passes unchanged.
+ * Converts a decoding error into `corrupt-data` for this record. A `HoldfastError` passes
+ * unchanged.
+ *
+ * @throws HoldfastError `wrong-version` if a newer release wrote the record
  */
+export function recordFailure(
+  record: CorruptionDetails['record'],
+  error: unknown,
+  index?: number,
+): HoldfastError {
+  if (error instanceof HoldfastError) return error;
+  throwIfNewer(error);
+  return corruptDataError(record, messageOf(error), index);
+}
+
+/** Runs `read`, and converts its error with `recordFailure`. */
 export function readingRecord<T>(
   record: CorruptionDetails['record'],
   read: () => T,
@@ -82,9 +96,7 @@ export function readingRecord<T>(
   try {
     return read();
   } catch (error) {
-    if (error instanceof HoldfastError) throw error;
-    throwIfNewer(error);
-    throw corruptDataError(record, messageOf(error), index);
+    throw recordFailure(record, error, index);
   }
 }
 
@@ -92,6 +104,16 @@ export function invalidArgument(message: string): HoldfastError {
   return new HoldfastError('invalid-argument', message);
 }
 
+/** The error of a read-only `open` that finds no store. `place` is a path, or describes one. */
+export function noStoreError(place: string): HoldfastError {
+  const text = `there is no log store in ${place}: give the location that its node has used`;
+  return new HoldfastError('data-directory', text);
+}
+
 export function closedStore(): HoldfastError {
   return new HoldfastError('closed', 'the log store is not open; call open() first');
+}
+
+export function readOnlyStore(): HoldfastError {
+  return invalidArgument('the log store is open read-only: to write, open it without readOnly');
 }

@@ -18,10 +18,14 @@ const BUSY_MS = 5_000;
 /** A slow disk blocks the program for at most this share of the time, and this long at once. */
 const WAIT_SHARE = 0.1;
 const MAX_WAIT_MS = 50;
+/** The threads outlast the last store by this time, so a store that opens again finds them. */
+const LINGER_MS = 100;
 const NO_BYTES = new Uint8Array(0);
 
-/** All logs share the threads, which stay until the process ends. */
+/** All open stores share the threads. */
 const threads: DiskThread[] = [];
+const stores = new Set<object>();
+let cancelEnd: (() => void) | undefined;
 
 /** If all threads have tasks, this starts another one for later calls. */
 function readyThread(): DiskThread | undefined {
@@ -33,8 +37,20 @@ function readyThread(): DiskThread | undefined {
 }
 
 /** A thread takes 40 ms to start, which a store can spend on opening its files. */
-export function startDiskThread(): void {
+export function retainDiskThreads(store: object): void {
+  stores.add(store);
+  cancelEnd?.();
   if (threads.length === 0) threads.push(new DiskThread());
+}
+
+/** The threads must end with the last store, since Jest loads this module anew for each file. */
+export function releaseDiskThreads(store: object): void {
+  if (stores.delete(store) && stores.size === 0)
+    cancelEnd = alarms.set(LINGER_MS, endThreads, true);
+}
+
+function endThreads(): void {
+  for (const thread of threads.splice(0)) thread.end();
 }
 
 export function createEmptyFile(path: string): Promise<void> {

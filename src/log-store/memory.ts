@@ -1,7 +1,9 @@
 /** A log store in memory: for tests, simulations, and clusters whose data may be lost. */
+import type { MediumReader } from './awaited-medium.ts';
 import { BackedLogStore } from './backed-log-store.ts';
 import { BlockBackend } from './block-backend.ts';
 import type { Block, BlockChange, BlockMedium, RecordName } from './block-medium.ts';
+import { noStoreError } from './errors.ts';
 
 /**
  * Keeps entries encoded. A busy node's log has hundreds of thousands of them, and as objects they
@@ -24,6 +26,11 @@ class MemoryMedium implements BlockMedium {
   open(identity: Uint8Array): readonly string[] {
     if (!this.#records.has('identity')) this.#records.set('identity', identity);
     return [];
+  }
+
+  openReader(): MediumReader {
+    if (!this.#records.has('identity')) throw noStoreError('this MemoryLogStore');
+    return this;
   }
 
   getRecord(name: RecordName): Uint8Array | undefined {

@@ -1,6 +1,6 @@
 /**
- * An optional part of `LogStore`, `LogBackend` and `BlockMedium`, for storage that a process can
- * lose while it has it open.
+ * An optional part of `LogStore`, `LogBackend`, `BlockMedium` and `ByteStore`, for storage that a
+ * process can lose while it has it open.
  */
 export interface OwnershipCheck {
   /**

@@ -61,8 +61,7 @@ function unseal<T>(
 
 /**
  * The first record of a store, which a driver writes atomically when it creates the store. It has
- * `metadata` only from a creation with `newMetadata` until the store is closed with other metadata.
- * Releases up to 0.4.0 do not open such a store.
+ * `metadata` only after a creation with `newMetadata`. The record `metadata` takes precedence.
  */
 interface Identity {
   readonly storeId: string;

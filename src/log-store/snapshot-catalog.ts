@@ -4,9 +4,11 @@
  */
 import { ByteWriter, HoldfastError, messageOf } from '../base/index.ts';
 import type { SnapshotMeta } from '../raft/index.ts';
+import { resultOf, runAwaiting, type Awaiting } from './awaiting.ts';
 import type { LogBackend } from './backend.ts';
 import type { SnapshotReader } from './contract.ts';
-import { closedStore, invalidArgument, readingRecord } from './errors.ts';
+import { closedStore, invalidArgument, recordFailure } from './errors.ts';
+import { PendingCalls } from './pending-calls.ts';
 import { CHUNK_BYTES, type StoredSnapshot } from './record-codec.ts';
 
 /**
@@ -48,7 +50,7 @@ export class SnapshotCatalog {
   /** The number of open readers of each snapshot. */
   readonly #readers = new Map<number, number>();
   /** The pending operations on the backend. */
-  readonly #steps = new Set<Promise<void>>();
+  readonly #steps = new PendingCalls();
 
   constructor(backend: LogBackend, current: StoredSnapshot | undefined, nextId: number) {
     this.#backend = backend;
@@ -80,12 +82,12 @@ export class SnapshotCatalog {
     const id = this.#nextId++;
     let size = 0;
     let position = 0;
-    let writing: Promise<void> | undefined;
+    let writing: void | Promise<void> = undefined;
     try {
       for await (const chunk of inChunks(source)) {
         await writing;
         if (!this.#open) throw closedStore();
-        writing = this.#step(() => this.#backend.putChunk(id, position, chunk));
+        writing = this.#steps.track(this.#backend.putChunk(id, position, chunk));
         size += chunk.length;
         position++;
       }
@@ -117,7 +119,7 @@ export class SnapshotCatalog {
   async drop(id: number): Promise<void> {
     if (!this.#open) return;
     try {
-      await this.#step(() => this.#backend.deleteChunks(id));
+      await this.#steps.track(this.#backend.deleteChunks(id));
     } catch {
       // Another program may have the file open, as a virus scanner does. Retry with the next one.
       this.#superseded.add(id);
@@ -128,14 +130,14 @@ export class SnapshotCatalog {
     const snapshot = this.#current;
     if (snapshot === undefined) return undefined;
     const { id, size, meta } = snapshot;
-    this.#readers.set(id, (this.#readers.get(id) ?? 0) + 1);
+    this.#pin(id);
     let reading = true;
     return {
       meta,
       size,
       read: async (offset, length) => {
         if (!reading || !this.#open) throw closedStore();
-        return this.#read(snapshot, offset, length);
+        return await this.#readPinned(snapshot, offset, length);
       },
       close: async () => {
         if (!reading) return;
@@ -148,18 +150,21 @@ export class SnapshotCatalog {
   /** Starts no further operation, and resolves when the pending ones have finished. */
   async close(): Promise<void> {
     this.#open = false;
-    await Promise.allSettled(this.#steps);
+    await this.#steps.settled();
   }
 
-  #step(work: () => void | Promise<void>): Promise<void> | undefined {
-    const pending = work();
-    if (pending === undefined) return undefined;
-    this.#steps.add(pending);
-    const over = (): void => {
-      this.#steps.delete(pending);
-    };
-    pending.then(over, over);
-    return pending;
+  /** Reads a snapshot, which stays stored meanwhile even if its reader is closed. */
+  async #readPinned(snapshot: StoredSnapshot, offset: number, length: number): Promise<Uint8Array> {
+    this.#pin(snapshot.id);
+    try {
+      return await this.#steps.track(runAwaiting(this.#read(snapshot, offset, length)));
+    } finally {
+      await this.#unpin(snapshot.id);
+    }
+  }
+
+  #pin(id: number): void {
+    this.#readers.set(id, (this.#readers.get(id) ?? 0) + 1);
   }
 
   async #unpin(id: number): Promise<void> {
@@ -172,7 +177,7 @@ export class SnapshotCatalog {
     await this.dropUnused();
   }
 
-  #read(snapshot: StoredSnapshot, offset: number, length: number): Uint8Array {
+  *#read(snapshot: StoredSnapshot, offset: number, length: number): Awaiting<Uint8Array> {
     if (!Number.isSafeInteger(offset) || offset < 0 || !(length >= 0)) {
       throw invalidArgument(
         `cannot read ${length} bytes at ${offset} of a snapshot: give whole numbers, 0 or above`,
@@ -183,7 +188,7 @@ export class SnapshotCatalog {
     while (filled < bytes.length) {
       const at = offset + filled;
       const position = Math.floor(at / CHUNK_BYTES);
-      const chunk = this.#chunkAt(snapshot.id, position, at);
+      const chunk = yield* this.#chunkAt(snapshot.id, position, at);
       const part = chunk.subarray(at % CHUNK_BYTES).subarray(0, bytes.length - filled);
       bytes.set(part, filled);
       filled += part.length;
@@ -191,14 +196,13 @@ export class SnapshotCatalog {
     return bytes;
   }
 
-  #chunkAt(id: number, position: number, offset: number): Uint8Array {
-    return readingRecord('snapshot', () => {
-      try {
-        return this.#backend.readChunk(id, position);
-      } catch (error) {
-        if (error instanceof HoldfastError) throw error;
-        throw new Error(`at offset ${offset}: ${messageOf(error)}`, { cause: error });
-      }
-    });
+  *#chunkAt(id: number, position: number, offset: number): Awaiting<Uint8Array> {
+    try {
+      return yield* resultOf(this.#backend.readChunk(id, position));
+    } catch (error) {
+      if (error instanceof HoldfastError) throw error;
+      const located = new Error(`at offset ${offset}: ${messageOf(error)}`, { cause: error });
+      throw recordFailure('snapshot', located);
+    }
   }
 }

@@ -6,7 +6,13 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError, needsNewerRelease, NewerFormatError } from '../base/index.ts';
-import { checkStoreKind, isServiceFile, isSystemFile, STORE_MARKER } from './data-directory.ts';
+import {
+  checkStoreKind,
+  isServiceFile,
+  isSystemFile,
+  SERVICE_FILES,
+  STORE_MARKER,
+} from './data-directory.ts';
 import { makeDirectory, replaceFile, dataDirectoryError } from './directory.ts';
 
 const NAME = STORE_MARKER;
@@ -134,7 +140,8 @@ export async function destroyContent(
 function releaseDirectory(path: string): void {
   if (!existsSync(path)) return;
   for (const name of readdirSync(path)) {
-    const isOurs = [NAME, NEW_NAME, ACKNOWLEDGED].includes(name) || name.startsWith(OWNER);
+    const own = [NAME, NEW_NAME, ACKNOWLEDGED, SERVICE_FILES.mark];
+    const isOurs = own.includes(name) || name.startsWith(OWNER);
     if (isOurs) rmSync(join(path, name), { force: true });
   }
   try {

@@ -11,6 +11,7 @@ import {
 import type { Codec, Duration, Key, RegistryRecord, Value } from '../client/index.ts';
 import type { ByteString, FencingToken, MachineCall } from '../registry/index.ts';
 import { checkJsonLimits, MAX_VALUE_DEPTH } from '../machine-state/json-limits.ts';
+import { CommandRecord, StrictCommandRecord } from './command-record.ts';
 import { encodeLegacyValue } from './legacy-values.ts';
 import type { OpenCommand } from './open-command.ts';
 import {
@@ -40,9 +41,15 @@ export interface CommandPutOptions {
 export interface CommandKeys {
   /**
    * Returns the record of a key, or undefined when there is none. A record that this command has
-   * put has no revision yet: its `modRevision` is 0.
+   * put has no revision yet: its `modRevision` is 0. Its `time` and `expiresAt` are on the clock of
+   * `context.time`.
    */
-  get(key: Key): RegistryRecord | undefined;
+  get(key: Key):
+    | (Omit<RegistryRecord, 'clusterTime' | 'untilClusterTime'> & {
+        readonly time: number;
+        readonly expiresAt: number | undefined;
+      })
+    | undefined;
   /**
    * Creates or replaces a key under one of the prefixes in `writes`. While the lock with the key's
    * name is held, the command must be sent in the lock holder's session.
@@ -57,7 +64,7 @@ export interface CommandKeys {
 const PUT_OPTIONS = optionNames<CommandPutOptions>({ ttl: true, ephemeral: true });
 
 /** Makes the record check its value against the JSON limits before parsing it. */
-function withJsonLimits(record: RegistryRecord): RegistryRecord {
+function withJsonLimits(record: CommandRecord): CommandRecord {
   const check = (): unknown => checkJsonLimits(record.value, 'the value of a key', MAX_VALUE_DEPTH);
   const json = (): unknown => {
     check();
@@ -84,9 +91,11 @@ export class OpenKeys implements CommandKeys {
     return this.#command.registryFor('keys');
   }
 
-  get(key: Key): RegistryRecord | undefined {
+  get(key: Key): CommandRecord | undefined {
     const registry = this.#registry;
-    const record = viewToReadRecord(registry.find(encodeKey(key)), registry.time);
+    const found = viewToReadRecord(registry.find(encodeKey(key)), registry.time);
+    const Record = supports(registry.level, 'strictRecords') ? StrictCommandRecord : CommandRecord;
+    const record = found && new Record(found);
     // Skip the checks for a value too short to exceed any JSON limit: each nesting level takes a
     // byte.
     if (record === undefined || record.value.length <= MAX_VALUE_DEPTH) return record;

@@ -5,6 +5,7 @@ import type { Duration } from '../client/index.ts';
 import { LAST_DATE, scheduleId, type ByteString } from '../registry/index.ts';
 import { encodeCommand, checkIsJson, type CommandCodec } from './messages.ts';
 import type { OpenCommand } from './open-command.ts';
+import { checkRunnable } from './runnable-rule.ts';
 import { scheduleRule, type ScheduleOptions } from '../client/schedules/schedules.ts';
 import {
   addChange,
@@ -74,6 +75,7 @@ export class OpenTimers<C, Event> {
   readonly schedule = (name: string, when: string | ScheduleOptions, command: C): void => {
     const registry = this.#command.registryFor('schedule');
     const rule = scheduleRule(when, registry.level);
+    if (supports(registry.level, 'runnableSchedules')) checkRunnable(rule);
     const more = isNet ? ` ${rule.missed} ${rule.overlap}` : '';
     const body = this.#bodyOf(command, hashOfText(`${name} ${rule.cron} ${rule.timeZone}${more}`));
     registry.schedule(scheduleName(name), rule, body);

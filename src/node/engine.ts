@@ -15,6 +15,7 @@ import type { CallResult, NodeOptions } from './runtime/contract.ts';
 import { DiskHealth } from './disk/disk-health.ts';
 import { DiskWriter } from './disk/disk-writer.ts';
 import { ReplayTarget } from './apply/replay-target.ts';
+import { isResumable } from './apply/resume.ts';
 import { EntryReader } from './disk/entry-reader.ts';
 import { EntrySkips } from './apply/entry-skips.ts';
 import { SkipSnapshot } from './apply/skip-snapshot.ts';
@@ -33,11 +34,14 @@ import type { Peers } from './members/peers.ts';
 import { MissingMembers } from './members/missing-members.ts';
 import { Proposals } from './calls/proposals.ts';
 import { Reads } from './calls/reads.ts';
+import type { VoteMarks } from './runtime/protection.ts';
 import type { Runtime } from './runtime/runtime.ts';
+import { FirstSnapshot } from './snapshots/first-snapshot.ts';
 import { RestartCosts } from './snapshots/restart-costs.ts';
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.ts';
 import { SnapshotSaver, type AppliedPosition } from './snapshots/snapshot-saver.ts';
 import { SnapshotSender } from './snapshots/snapshot-sender.ts';
+import { SnapshotStarts } from './snapshots/snapshot-starts.ts';
 import { StateRepair } from './snapshots/state-repair.ts';
 import { StateComparisons } from './comparison/state-comparison.ts';
 import { StateCapacity } from './members/state-capacity.ts';
@@ -45,7 +49,7 @@ import { Transfers } from './calls/transfers.ts';
 import { WatchedLease } from './calls/watched-lease.ts';
 import { unavailableResult } from './members/unavailable.ts';
 import { failure } from './runtime/waiter.ts';
-import type { UnavailableResult } from './runtime/waiter.ts';
+import type { UnavailableResult, Waiter } from './runtime/waiter.ts';
 
 export interface EngineContext {
   readonly runtime: Runtime;
@@ -57,6 +61,7 @@ export interface EngineContext {
   readonly isNew: boolean;
   /** The term on disk when this node started. */
   readonly startTerm: Term;
+  readonly marks: VoteMarks;
   readonly applied: {
     readonly index: LogIndex;
     readonly time: number;
@@ -107,6 +112,9 @@ export class Engine {
   readonly leaderSide: LeaderSideRunner;
   readonly calls: LeaderCalls;
   readonly saver: SnapshotSaver;
+  readonly firstSnapshot: FirstSnapshot;
+  /** Absent for the registry, which captures its state without awaiting. */
+  readonly snapshotStarts: SnapshotStarts | undefined;
   readonly skipSnapshot: SkipSnapshot;
   readonly comparisons: StateComparisons;
   readonly notes: LogNotes;
@@ -145,7 +153,7 @@ export class Engine {
     this.capacity = this.#part(this.#createCapacity());
     this.delay = new CommitDelay(runtime, () => this.health.averageWriteMs);
     this.downtime = this.#createDowntime();
-    this.reads = this.#part(new Reads(runtime, raft, unavailable, this.downtime));
+    this.reads = this.#part(new Reads(runtime, raft, unavailable, this.downtime, this.earlierRuns));
     this.autopilot = this.#createAutopilot(stamp);
     const spares = this.autopilot?.spares.bind(this.autopilot);
     const upgrades = { stamp, isNew: context.isNew, spares, service: options.service };
@@ -153,9 +161,8 @@ export class Engine {
     const hasUnsavedDrop = (): boolean => this.saver.hasUnsavedDrop;
     this.machines = this.#part(new MachineVersions(runtime, options, this.level, hasUnsavedDrop));
     this.#part(this.level);
-    this.changes = this.#part(
-      new MemberChanges(raft, peers, this.level, this.machines, stamp, unavailable),
-    );
+    const changes = { stamp, unavailable, beginsAlone: options.beginsAlone === true };
+    this.changes = this.#part(new MemberChanges(raft, peers, this.level, this.machines, changes));
     const { settings: own } = options;
     this.#part(new ClusterTimeout(runtime, raft, peers, { own, stamp }));
     this.transfers = this.#part(new Transfers(raft, unavailable));
@@ -166,7 +173,9 @@ export class Engine {
     this.lease = new WatchedLease(runtime, raft);
     this.leaderSide = this.#part(this.#createLeaderSide(stamp));
     this.calls = this.#part(this.#createCalls(unavailable));
+    this.snapshotStarts = options.mayAwaitSnapshot ? new SnapshotStarts(runtime) : undefined;
     this.saver = this.#part(this.#createSaver());
+    this.firstSnapshot = this.#part(new FirstSnapshot(options, this, context.fatal));
     this.skipSnapshot = this.#part(
       new SkipSnapshot(options, raft, {
         appliedIndex: () => this.applier.index,
@@ -198,9 +207,9 @@ export class Engine {
   /**
    * Restores the state from the store's snapshot. Meanwhile this node votes, but does not campaign.
    */
-  restore(snapshot: SnapshotMeta): void {
+  restore(snapshot: SnapshotMeta, checked?: Promise<void>): void {
     this.permit.forbid('restore');
-    this.applier.restore(snapshot);
+    this.applier.restore(snapshot, checked);
   }
 
   stop(): void {
@@ -210,14 +219,15 @@ export class Engine {
   #unavailable(outcome: Outcome): CallResult {
     const { raft, peers, missingMembers, ownMembership, catchUp } = this;
     const { id } = this.context.runtime;
-    const work = this.machines.work ?? catchUp.work;
+    const work = this.machines.work ?? this.firstSnapshot.fault ?? catchUp.work;
     const view = { id, raft, peers, missingMembers, ownMembership, work };
     return unavailableResult({ ...view, unhealthy: this.health.unhealthy }, outcome);
   }
 
   #createWriter(): DiskWriter {
-    const { runtime, options, fatal } = this.context;
-    return new DiskWriter(runtime, options.store, {
+    const { runtime, options, marks, fatal } = this.context;
+    const disk = { store: options.store, marks };
+    return new DiskWriter(runtime, disk, {
       durable: (token, tookMs) => {
         runtime.instruments.diskWrites.observe(tookMs / 1000);
         this.health.wrote(tookMs);
@@ -281,9 +291,11 @@ export class Engine {
     return new SnapshotSaver(runtime, raft, options.store, options.stateMachine, {
       applied: () => this.#position(),
       isReplaying: () => this.catchUp.isReplaying,
+      onBegin: this.snapshotStarts?.began,
       logBudget: options.logBudget,
-      costs: new RestartCosts(this.applier),
-      isAllowedAt: (entry) => this.skipSnapshot.allows(entry),
+      // A machine that resumes does not repeat its work at a restart.
+      costs: new RestartCosts(isResumable(options.stateMachine) ? { workedMs: 0 } : this.applier),
+      isAllowedAt: (entry) => !this.applier.isMachineAhead && this.skipSnapshot.allows(entry),
     });
   }
 
@@ -291,6 +303,7 @@ export class Engine {
     const { runtime, raft, peers, options } = this.context;
     return new StateComparisons(runtime, raft, peers, options.stateMachine, {
       send: (hash) => this.sender.send(hash),
+      onBegin: this.snapshotStarts?.began,
       unavailable,
     });
   }
@@ -304,6 +317,9 @@ export class Engine {
     return new Applier(runtime, options, skips, applied, {
       applied: (entry, result, isLast) => this.#applied(entry, result, isLast),
       isAwaited: (index) => this.proposals.mayAwait(index),
+      isOverloaded: () => this.raft.role === 'leader' && this.proposals.backlog.isFull,
+      holdsCommands: () =>
+        this.firstSnapshot.isMissing || this.snapshotStarts?.holdsCommands === true,
       batchApplied: (index) => this.#batchApplied(index),
       restored: (snapshot) => this.#restored(snapshot),
       failed: fatal,
@@ -332,9 +348,11 @@ export class Engine {
 
   #batchApplied(index: LogIndex): void {
     this.raft.applied(index);
+    this.firstSnapshot.tick();
     this.saver.serveRequests();
     this.delay.onSettled(this.proposals.takeSettled());
     this.proposals.dropFinished();
+    this.proposals.backlog.applied(index);
     this.reads.applied(index);
     this.leaderSide.tick();
     this.context.options.onApplied?.(index);
@@ -378,6 +396,8 @@ export class Engine {
       memoryLimit: () => this.capacity.limit,
       isReadable: () => this.applier.isReadable,
       queued: () => this.applier.queued,
+      rejection: () => this.autopilot?.rejection(),
+      isSealed: () => this.autopilot?.seal === 'closed',
     });
   }
 
@@ -386,12 +406,13 @@ export class Engine {
     const { raft, peers, proposals, capacity, leaderSide, changes, transfers } = this;
     const firstUse = options.service && new FirstUse(options.service, this);
     // Clients' commands pass these admission checks. The leader's own commands bypass them.
+    const lead = (waiters: Waiter[]): Waiter[] => {
+      if (firstUse?.mustWait(waiters) === true) return waiters;
+      const admitted = capacity.admit(leaderSide.admit(waiters));
+      return proposals.lead(firstUse?.admit(admitted) ?? admitted);
+    };
     const propose: LeaderService = {
-      lead: (waiters) => {
-        if (firstUse?.mustWait(waiters) === true) return waiters;
-        const admitted = capacity.admit(leaderSide.admit(waiters));
-        return proposals.lead(firstUse?.admit(admitted) ?? admitted);
-      },
+      lead: (waiters) => proposals.backlog.admit(waiters, lead),
       failAll: (result) => proposals.failAll(result),
       delay: this.delay,
     };

@@ -80,6 +80,7 @@ export class Lifecycle {
       joinedIn: (command) => stateMachine.joinedIn?.(command),
       countJoined: (command) =>
         stateMachine.countJoined?.(command) ?? stateMachine.joinedIn?.(command)?.length ?? 1,
+      shedding: options.shedding,
       sentAs: (command) => stateMachine.sentAs?.(command) ?? command,
       post: (completion) => this.#scheduler.post(completion),
       schedule: () => this.#scheduler.schedule(),

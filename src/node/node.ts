@@ -1,11 +1,11 @@
 /** A node from start to stop, and the calls it accepts. */
-import { HoldfastError, limitFields, type Consistency } from '../base/index.ts';
+import { HoldfastError, invariant, limitFields, type Consistency } from '../base/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import { levelOf, memberOf } from '../raft/index.ts';
 import type { Entry, Membership, NodeId } from '../raft/index.ts';
+import type { AutopilotCalls } from './runtime/autopilot-calls.ts';
 import type {
   CallResult,
-  AutopilotCalls,
   CallOptions,
   CompareOptions,
   ProposeOptions,
@@ -28,6 +28,7 @@ import type { OwnState } from './runtime/own-state.ts';
 import { timedEnvironment } from './runtime/timed-environment.ts';
 import { failure, tooManyPending } from './runtime/waiter.ts';
 import { saveShutdownSnapshot } from './snapshots/shutdown-snapshot.ts';
+import { captureState, type StateCapture } from './snapshots/state-capture.ts';
 
 export type BriefStatus = Pick<
   NodeStatus,
@@ -38,6 +39,8 @@ export type BriefStatus = Pick<
 export interface CreatedNode extends RaftNode {
   /** The part of `status` that takes no work, for an observer of each message. */
   briefStatus(): BriefStatus;
+  /** Captures the machine's state for a backup. Call it in the callback of `readBarrier`. */
+  captureState(): StateCapture;
 }
 
 export function createNode(options: NodeOptions): CreatedNode {
@@ -164,7 +167,7 @@ class HoldfastNode implements CreatedNode {
     } else {
       const deadline = this.#options.environment.now() + this.#timeoutMs(options);
       const isQuick = options?.isQuick === true;
-      const kind = consistency === 'local' && options?.isBackup === true ? 'backup' : consistency;
+      const kind = consistency === 'local' && options?.isAsIs === true ? 'asIs' : consistency;
       engine.reads.add(kind, done, deadline, this.clock.ticks, isQuick);
     }
   }
@@ -207,6 +210,16 @@ class HoldfastNode implements CreatedNode {
     const { engine, rejection } = this.#lifecycle;
     if (rejection !== undefined || engine === undefined) return Promise.reject(rejection);
     return engine.saver.saveNow();
+  }
+
+  captureState(): StateCapture {
+    const { stateMachine, environment } = this.#options;
+    const { engine } = this.#lifecycle;
+    invariant(engine?.applier.isReadable === true, 'a read barrier ends on a readable state');
+    return captureState(stateMachine, engine.applier, environment, {
+      whyStopped: () => this.#lifecycle.rejection,
+      onBegin: engine.snapshotStarts?.began,
+    });
   }
 
   saveForRestart(signal?: AbortSignal, leftMs: number = Infinity): Promise<void> | undefined {

@@ -1,8 +1,8 @@
 import type { RecoveredLog } from '../log-store/index.ts';
 import type { Membership } from '../raft/index.ts';
 import type { StorePosition, TransportHandlers } from '../transport/index.ts';
-import type { Seed } from './bootstrap/seed.ts';
 import type { OutdatedBy } from './members/outdated-store.ts';
+import type { Beginning } from './bootstrap/shared-settings.ts';
 import { OwnIdentity } from './members/own-identity.ts';
 import { PeerAdmission } from './members/peer-admission.ts';
 import { Peers } from './members/peers.ts';
@@ -29,12 +29,12 @@ export class PeerWiring {
   readonly #self: OwnIdentity;
   readonly #admission: PeerAdmission;
 
-  constructor(context: WiringContext, recovered: RecoveredLog, seed: Seed | undefined) {
+  constructor(context: WiringContext, recovered: RecoveredLog, beginning: Beginning) {
     this.#context = context;
     const { options, progress } = context;
     const membership = (): Membership | undefined =>
       progress.engine?.raft.membership ?? progress.bootstrapRecord?.membership;
-    this.#self = new OwnIdentity(options, recovered.storeId, seed, {
+    this.#self = new OwnIdentity(options, recovered.storeId, beginning, {
       membership,
       bootstrap: () => {
         const { engine, bootstrapRecord: record } = progress;

@@ -14,9 +14,9 @@ export class RunningState implements OwnState {
   }
 
   suits(consistency: Consistency): boolean {
-    const { raft, health, writer, context } = this.#engine;
+    const { raft, health, writer, context, earlierRuns } = this.#engine;
     if (raft.isBehind || health.unhealthy !== undefined) return false;
-    if (consistency === 'local') return true;
+    if (consistency === 'local') return earlierRuns.isReached;
     if (raft.leader === undefined) return false;
     // The read would wait for this node's disk, which may be the slowest of the cluster.
     if (!writer.idle) return false;
@@ -24,11 +24,11 @@ export class RunningState implements OwnState {
   }
 
   isReadable(consistency: Consistency, now: number): boolean {
-    const { raft, applier, downtime, health } = this.#engine;
+    const { raft, applier, downtime, health, earlierRuns } = this.#engine;
     if (!applier.isReadable) return false;
     // Only a tick advances the time of TTLs, and notices that the process was frozen.
     if (this.#mainLoop.isTickDue(now) || downtime?.hasOverdue === true) return false;
-    if (consistency === 'local') return true;
+    if (consistency === 'local') return earlierRuns.isReached;
     // A sole voter is its own quorum, so its lease depends on no clock.
     return health.isSoleVoter && applier.index >= (raft.leaseReadIndex() ?? Infinity);
   }

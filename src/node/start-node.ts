@@ -2,13 +2,22 @@
 import { HoldfastError } from '../base/index.ts';
 import { checkComplete, isBlank, type RecoveredLog } from '../log-store/index.ts';
 import { FIRST_MACHINE_VERSION, NO_TERM, Raft, type SnapshotMeta } from '../raft/index.ts';
+import { appliedIndexOf, findResumeIndex, foreignState, isResumable } from './apply/resume.ts';
+import { findStaleIndex } from './apply/stale-index.ts';
 import { storedAgreement, withoutAgreement } from './bootstrap/bootstrap-agreement.ts';
 import { Bootstrap, type BootstrapOutcome } from './bootstrap/bootstrap.ts';
 import { initializeCluster, withFirstTerm } from './bootstrap/initialize-cluster.ts';
 import { checkConfiguration } from './bootstrap/peer-list-check.ts';
-import { checkSeed, findSeed, withoutSeed, type Seed } from './bootstrap/seed.ts';
+import { checkSeed, findSeed, withoutSeed } from './bootstrap/seed.ts';
+import type { Beginning } from './bootstrap/shared-settings.ts';
 import { noteAt } from './calls/log-notes.ts';
 import { openStore } from './disk/open-store.ts';
+import {
+  checkProtection,
+  protectionIn,
+  recordMarks,
+  type VoteMarks,
+} from './runtime/protection.ts';
 import { notifyVersions } from './disk/restore.ts';
 import { Engine } from './engine.ts';
 import { MainLoop } from './main-loop.ts';
@@ -19,6 +28,7 @@ import { PeerWiring, type WiringContext } from './peer-wiring.ts';
 import type { LoopScheduler } from './runtime/loop-scheduler.ts';
 import { checkVersion } from './runtime/machine-version.ts';
 import { raftOptions } from './runtime/raft-options.ts';
+import { checkInitialState, digestOfState } from './snapshots/initial-state.ts';
 
 /** A node that takes part in its cluster, and whose state includes its stored snapshot. */
 export interface RunningNode {
@@ -51,26 +61,45 @@ export async function startNode(context: StartContext): Promise<RunningNode> {
   for (const line of recovered.repaired) environment.log('warn', line);
   checkComplete(recovered);
   checkNotOutdated(recovered.metadata);
+  checkProtection(protectionIn(recovered.metadata), options.protection);
   const seed = findSeed(recovered);
   if (seed !== undefined) checkSeed(seed, options);
-  const wiring = new PeerWiring(context, recovered, seed);
+  if (seed !== undefined && options.checkStoredKind) await options.checkStoredKind(store);
+  if (options.checkOrigin) await options.checkOrigin(recovered);
   const isNew = seed !== undefined || isBlank(recovered);
   const seeksCluster = seed !== undefined || !knowsCluster(recovered);
+  const isCompared = seeksCluster && !seed && options.mayKeepState && peers.size > 1;
+  const beginning = { seed, state: isCompared ? await digestOfState(options) : undefined };
+  if (!seeksCluster && (recovered.snapshot?.index ?? 0) === 0) {
+    // No restore follows, which would check the kind of the state.
+    if (options.checkStoredKind) await options.checkStoredKind(store);
+    if (options.mayKeepState && recovered.snapshot)
+      await checkInitialState(options, recovered.storeId, recovered.snapshot);
+  }
+  progress.throwIfAborted();
+  const wiring = new PeerWiring(context, recovered, beginning);
   if (seeksCluster) {
     // This start waits for peers, and no certificate can be renewed before it ends.
     if (peers.size !== 1) transport.checkCertificate?.();
     await transport.start(wiring.handlers());
     progress.throwIfAborted();
-    recovered = await findCluster(context, wiring.peers, recovered, seed, isNew);
+    recovered = await findCluster(context, wiring.peers, recovered, beginning, isNew);
   }
   recovered = await withFirstTerm(store, recovered);
+  const marks = { kind: options.protection?.kind, staleIndex: findStaleIndex(options, recovered) };
+  recovered = await recordMarks(store, recovered, marks);
+  const { snapshot } = recovered;
+  const resumeIndex = isResumable(options.stateMachine)
+    ? await findResumeIndex(options, recovered, marks.staleIndex)
+    : undefined;
   progress.throwIfAborted();
-  const node = startEngine(context, wiring.peers, recovered, isNew);
+  const node = startEngine(context, wiring.peers, recovered, isNew, marks);
+  if (resumeIndex !== undefined) node.engine.applier.resume(snapshot!, resumeIndex);
   if (!seeksCluster) await transport.start(wiring.handlers());
   progress.throwIfAborted();
   wiring.peers.announce();
   scheduler.schedule();
-  const { snapshot } = recovered;
+  if (resumeIndex !== undefined) return node;
   if (snapshot !== undefined && snapshot.index > 0) await restore(context, node, snapshot);
   return node;
 }
@@ -85,7 +114,7 @@ async function findCluster(
   { options, progress }: StartContext,
   peers: Peers,
   recovered: RecoveredLog,
-  seed: Seed | undefined,
+  { seed, state }: Beginning,
   isNew: boolean,
 ): Promise<RecoveredLog> {
   const { id, address, joins, transport, environment } = options;
@@ -93,6 +122,7 @@ async function findCluster(
     const self = {
       storeId: progress.storeId,
       seed,
+      state,
       mayBootstrap: isNew,
       agreed: storedAgreement(recovered.metadata),
       reconnect: () => transport.identityChanged(),
@@ -113,6 +143,12 @@ async function findCluster(
     progress.joinedClusterId = outcome.from.clusterId;
     return seed === undefined ? recovered : withoutSeed(recovered);
   }
+  // A record beyond index 0 takes the machine's state as the initial one.
+  const takesState = seed === undefined && outcome.record.index > 0;
+  const keptIndex = takesState ? appliedIndexOf(options.stateMachine) : 0;
+  if (keptIndex > 0) throw foreignState(keptIndex);
+  if (state !== undefined)
+    await checkInitialState(options, progress.storeId, outcome.record, state);
   return initializeCluster(options, recovered, seed, outcome.record);
 }
 
@@ -121,6 +157,7 @@ function startEngine(
   peers: Peers,
   recovered: RecoveredLog,
   isNew: boolean,
+  marks: VoteMarks,
 ): RunningNode {
   const { stateMachine, environment, notes } = options;
   const { storeId } = progress;
@@ -151,6 +188,7 @@ function startEngine(
     storeId,
     isNew,
     startTerm: recovered.metadata.term,
+    marks,
     applied: { index: raft.status().appliedIndex, time: snapshot?.time ?? 0, version },
     fatal,
   });
@@ -163,11 +201,11 @@ function startEngine(
 
 /** Restores the state from the snapshot. The node stays reachable meanwhile. */
 function restore(
-  { progress }: StartContext,
+  { options, progress }: StartContext,
   { engine, mainLoop }: RunningNode,
   snapshot: SnapshotMeta,
 ): Promise<void> {
-  engine.restore(snapshot);
+  engine.restore(snapshot, options.checkStoredKind?.(options.store));
   return progress.wait((resolve) => {
     mainLoop.until(() => {
       const isDone = engine.applier.restored === undefined;

@@ -8,6 +8,9 @@
  * with the SHA-256 of all bytes before it. The CRCs locate damage; the hash shows that there is
  * none. A backup without its `end` is incomplete. After it there may be a seal for clients of etcd;
  * see `sealBackup`.
+ *
+ * In version 2 the chunks are opaque: they are the snapshot of a state machine that replaces the
+ * registry. The metadata then end with the version of that machine.
  */
 import { createHash, type Hash } from 'node:crypto';
 import {
@@ -21,7 +24,7 @@ import {
 import { BACKUP_MAGIC } from './file-kinds.ts';
 import type { BackupOrigin } from './requests.ts';
 
-const FORMAT_VERSION = 1;
+const FormatVersion = { registry: 1, opaque: 2 } as const;
 const MAGIC = Uint8Array.from(BACKUP_MAGIC, (char) => char.charCodeAt(0));
 const OPENING_BYTES = MAGIC.length + 4;
 const FRAME_HEADER_BYTES = 9;
@@ -41,14 +44,17 @@ export interface BackupMetadata extends BackupOrigin {
 const SECTOR_BYTES = 512;
 const HASH_BYTES = 32;
 
-/** Converts the chunks of a snapshot to the bytes of a backup. */
+/** Converts the chunks of a snapshot to the bytes of a backup: opaque with `machineVersion`. */
 export async function* encodeBackup(
   metadata: BackupMetadata,
   chunks: AsyncIterable<Uint8Array>,
+  machineVersion?: number,
 ): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');
-  const opening = new ByteWriter(OPENING_BYTES).raw(MAGIC).u32(FORMAT_VERSION).finish();
-  const head = Buffer.concat([opening, frame(Kind.metadata, encodeMetadata(metadata))]);
+  const format = machineVersion === undefined ? FormatVersion.registry : FormatVersion.opaque;
+  const opening = new ByteWriter(OPENING_BYTES).raw(MAGIC).u32(format).finish();
+  const described = encodeMetadata(metadata, machineVersion);
+  const head = Buffer.concat([opening, frame(Kind.metadata, described)]);
   hash.update(head);
   yield head;
   for await (const chunk of chunks) {
@@ -84,43 +90,54 @@ function frame(kind: number, payload: Uint8Array): Uint8Array {
   return writer.u32(checksum).raw(payload).finish();
 }
 
-function encodeMetadata(metadata: BackupMetadata): Uint8Array {
-  const { clusterName, clusterId, node, revision, index, time, savedAt } = metadata;
+function encodeMetadata(metadata: BackupMetadata, machineVersion: number | undefined): Uint8Array {
+  const { clusterName, clusterId, node, revision, index, clusterTime, savedAt } = metadata;
   const writer = new ByteWriter().text(clusterName).text(clusterId).text(node);
-  return writer.varint(revision).varint(index).varint(time).varint(savedAt).finish();
+  writer.varint(revision).varint(index).varint(clusterTime).varint(savedAt);
+  if (machineVersion !== undefined) writer.varint(machineVersion);
+  return writer.finish();
 }
 
-function decodeMetadata(bytes: Uint8Array): BackupMetadata {
-  const reader = new ByteReader(bytes);
-  const metadata = {
+function readMetadata(reader: ByteReader): BackupMetadata {
+  return {
     clusterName: reader.text(),
     clusterId: reader.text(),
     node: reader.text(),
     revision: reader.varint(),
     index: reader.varint(),
-    time: reader.varint(),
+    clusterTime: reader.varint(),
     savedAt: reader.varint(),
   };
-  reader.end();
-  return metadata;
 }
+
+type Take = (chunk: Uint8Array) => void;
 
 /**
  * Decodes a backup whose bytes arrive in parts of any size. It passes on the chunks of the snapshot
  * inside unchecked, and checks everything else. Throws a `HoldfastError`: `corrupt-data` with the
- * position, or `wrong-version` for another version's format.
+ * position, `wrong-version` for another version's format, or `invalid-argument` for opaque chunks
+ * without `takeOpaque`.
  */
 export class BackupDecoder {
-  readonly #take: (chunk: Uint8Array) => void;
+  readonly #take: Take;
+  readonly #takeOpaque: Take | undefined;
   readonly #hash: Hash = createHash('sha256');
   #buffered: Uint8Array = NO_BYTES;
   /** The position in the backup at which the buffered bytes begin. */
   #offset = 0;
   #metadata: BackupMetadata | undefined = undefined;
+  #format: number = FormatVersion.registry;
+  #machineVersion: number | undefined = undefined;
   #ended = false;
 
-  constructor(take: (chunk: Uint8Array) => void) {
+  constructor(take: Take, takeOpaque?: Take) {
     this.#take = take;
+    this.#takeOpaque = takeOpaque;
+  }
+
+  /** The version of the machine that has written opaque chunks; undefined for a registry. */
+  get machineVersion(): number | undefined {
+    return this.#machineVersion;
   }
 
   push(bytes: Uint8Array): void {
@@ -161,10 +178,11 @@ export class BackupDecoder {
     }
     if (bytes.length < OPENING_BYTES) return false;
     const version = new ByteReader(bytes, MAGIC.length).u32();
-    if (version !== FORMAT_VERSION) {
-      const text = `a backup of format version ${version}; this release reads ${FORMAT_VERSION}`;
+    if (version !== FormatVersion.registry && version !== FormatVersion.opaque) {
+      const text = `a backup of format version ${version}; this release reads 1 and 2`;
       throw new HoldfastError('wrong-version', `${text}: use the release that took the backup`);
     }
+    this.#format = version;
     this.#advance(OPENING_BYTES);
     return true;
   }
@@ -192,13 +210,26 @@ export class BackupDecoder {
     const first = this.#metadata === undefined;
     if (kind !== (first ? Kind.metadata : Kind.chunk)) this.#damaged(`part ${kind} out of place`);
     try {
-      if (first) this.#metadata = decodeMetadata(payload);
+      if (first) this.#readMetadata(payload);
+      else if (this.#format === FormatVersion.opaque) this.#takeOpaque!(payload);
       else this.#take(payload);
     } catch (error) {
       throwIfNewer(error);
       if (!(error instanceof MalformedBytesError)) throw error;
       this.#damaged(error.message);
     }
+  }
+
+  #readMetadata(payload: Uint8Array): void {
+    const reader = new ByteReader(payload);
+    this.#metadata = readMetadata(reader);
+    if (this.#format === FormatVersion.opaque) this.#machineVersion = reader.varint();
+    reader.end();
+    if (this.#machineVersion === undefined || this.#takeOpaque !== undefined) return;
+    const text =
+      'this backup holds a state machine of your own, not a registry: restore it with ' +
+      '`restoreBackup` or `holdfast snapshot restore`, and start the nodes with `stateMachine`';
+    throw new HoldfastError('invalid-argument', text);
   }
 
   #readEnd(digest: Uint8Array): void {

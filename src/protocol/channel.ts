@@ -1,5 +1,5 @@
 import type { Consistency } from '../base/index.ts';
-import type { ByteString, QueryResponse } from '../registry/schema/index.ts';
+import type { ByteString, QueryResponse, Revision } from '../registry/schema/index.ts';
 import type { Request, Response } from './requests.ts';
 
 /** One client's connection to one node, over a socket or in process. */
@@ -22,13 +22,16 @@ export interface Channel {
  * which waits or fails as necessary.
  */
 export interface DirectReads {
+  /** The node's state has at least this revision. */
+  readonly revision: number;
   /** Whether to read from this node in place of the leader, directly or by a request. */
   suits(consistency: Consistency, minRevision: number): boolean;
-  /** The result is a part of the state: copy it at once. */
+  /** Revision 0 is the latest. The result is a part of the state: copy it at once. */
   get(
     key: ByteString,
     consistency: Consistency,
-  ): Extract<QueryResponse, { type: 'get' }> | undefined;
+    revision: Revision,
+  ): Extract<QueryResponse, { type: 'get' | 'range' }> | undefined;
   query(query: Uint8Array, consistency: Consistency): Uint8Array | undefined;
 }
 

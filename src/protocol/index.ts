@@ -25,8 +25,8 @@ export * from './file-kinds.ts';
 export {
   decodeRequest,
   encodeRequest,
-  isKnownIn,
   OversizedRequestError,
+  readRequest,
   UnknownRequestError,
 } from './request-codec.ts';
 export * from './requests.ts';
@@ -38,10 +38,9 @@ export {
   describeIssues,
   nodeIdSchema,
   optionsSchema,
-  parseCreate,
   parseSwitch,
   serverNameSchema,
 } from './validation.ts';
 export { clientDefects, loadTls, pemText, type PemTexts } from '../wire/index.ts';
-export { secretFromVariables, secretInFile, secretTls } from '../wire/index.ts';
-export { routeThroughSocket, withShortPath } from '../wire/index.ts';
+export { metricsTokensOf, secretFromVariables, secretInFile, secretTls } from '../wire/index.ts';
+export { hasPortKey, setRoute, withShortPath } from '../wire/index.ts';

@@ -1,6 +1,5 @@
 /** Constants that both ends of a client connection rely on without negotiating them. */
 import { MIB } from '../base/index.ts';
-import { isFirstVersion } from './message-header.ts';
 
 /** The longest timeout of a request, in ms: one day. Longer ones are reduced to it. */
 export const MAX_REQUEST_TIMEOUT_MS = 86_400_000;
@@ -16,13 +15,8 @@ export const WATCH_WINDOW_BYTES: number = MIB;
  * transaction may read.
  */
 export const MAX_FRAME_BYTES: number = 32 * MIB;
-/** The longest frame that release 0.1.0 accepts. Watch events keep this limit in all releases. */
-export const FIRST_MAX_FRAME_BYTES: number = 16 * MIB;
-
-/** The longest frame that either side accepts in this version of the client protocol. */
-export function maxFrameBytesIn(version: number): number {
-  return isFirstVersion(version) ? FIRST_MAX_FRAME_BYTES : MAX_FRAME_BYTES;
-}
+/** The longest frame of watch events. */
+export const MAX_EVENTS_FRAME_BYTES: number = 16 * MIB;
 
 /**
  * Maximum number of bytes that a request's own fields add to the command or query that it carries.

@@ -14,11 +14,9 @@ import {
 import {
   causeNumber,
   causeOf,
-  hasQueueShape,
   type FencingToken,
   type SessionId,
 } from '../registry/schema/index.ts';
-import { CLIENT_PROTOCOL_VERSION } from '../wire/index.ts';
 import { readLoginStep, writeLoginStep } from './login-codec.ts';
 import {
   MAX_PLAIN_REQUEST_BYTES,
@@ -26,15 +24,14 @@ import {
   REQUEST_OVERHEAD_BYTES,
 } from './limits.ts';
 import {
-  isFirstVersion,
-  mayHoldMore,
   NO_PAYLOAD,
-  readHeader,
   readPayload,
+  readTag,
   writeBeforePayload,
   writeHeader,
 } from './message-header.ts';
-import type { Diagnostic, MaintainAction, MemberChange, Request, WatchFilter } from './requests.ts';
+import type { Diagnostic, MaintainAction, MemberChange, WatchFilter } from './requests.ts';
+import type { Request, Response } from './requests.ts';
 
 const PROPOSE = 1;
 const QUERY = 2;
@@ -79,80 +76,80 @@ const DIAGNOSTICS: readonly Diagnostic['type'][] = [
  * Writes a request without its payload. The caller appends `requestPayload`, which spares the frame
  * writer a copy.
  */
-export function writeRequestFields(writer: ByteWriter, request: Request, version: number): void {
-  writeFields(writer, request, version);
-  if (hasPayload(request)) writeBeforePayload(writer, version);
+export function writeRequestFields(writer: ByteWriter, request: Request): void {
+  writeFields(writer, request);
+  if (hasPayload(request)) writeBeforePayload(writer);
 }
 
 function hasPayload({ type }: Request): boolean {
   return type === 'propose' || type === 'query' || type === 'leaderQuery';
 }
 
-function writeFields(writer: ByteWriter, request: Request, version: number): void {
+function writeFields(writer: ByteWriter, request: Request): void {
   switch (request.type) {
     case 'propose':
-      writeHeader(writer, version, PROPOSE, request.id);
+      writeHeader(writer, PROPOSE, request.id);
       writeTimeout(writer, request.timeoutMs);
       return;
     case 'query':
-      writeHeader(writer, version, QUERY, request.id);
+      writeHeader(writer, QUERY, request.id);
       writeTimeout(writer, request.timeoutMs);
       writer.u8(CONSISTENCIES.indexOf(request.consistency));
       return;
     case 'leaderQuery':
-      writeHeader(writer, version, LEADER_QUERY, request.id);
+      writeHeader(writer, LEADER_QUERY, request.id);
       writeTimeout(writer, request.timeoutMs);
       return;
     case 'watch':
-      writeHeader(writer, version, WATCH, request.id);
-      writeWatch(writer, request, version);
+      writeHeader(writer, WATCH, request.id);
+      writeWatch(writer, request);
       return;
     case 'awaitGrant':
-      writeHeader(writer, version, AWAIT_GRANT, request.id);
+      writeHeader(writer, AWAIT_GRANT, request.id);
       writer.byteString(request.name).varint(request.session).varint(request.token);
       return;
     case 'watchProgress':
-      writeHeader(writer, version, WATCH_PROGRESS, request.id);
+      writeHeader(writer, WATCH_PROGRESS, request.id);
       writer.varint(request.revision);
       return;
     case 'cancel':
-      writeHeader(writer, version, CANCEL, request.id);
+      writeHeader(writer, CANCEL, request.id);
       return;
     case 'watchCredit':
-      writeHeader(writer, version, WATCH_CREDIT, request.id);
+      writeHeader(writer, WATCH_CREDIT, request.id);
       writer.varint(request.bytes);
       return;
     case 'status':
-      writeHeader(writer, version, STATUS, request.id);
+      writeHeader(writer, STATUS, request.id);
       return;
     case 'member':
-      writeHeader(writer, version, MEMBER, request.id);
+      writeHeader(writer, MEMBER, request.id);
       writeTimeout(writer, request.timeoutMs);
       writeChange(writer, request.change);
       return;
     case 'transfer':
-      writeHeader(writer, version, TRANSFER, request.id);
+      writeHeader(writer, TRANSFER, request.id);
       writeTimeout(writer, request.timeoutMs);
       writer.text(request.to);
       return;
     case 'maintain':
-      writeHeader(writer, version, MAINTAIN, request.id);
+      writeHeader(writer, MAINTAIN, request.id);
       writeTimeout(writer, request.timeoutMs);
       writer.u8(ACTIONS.indexOf(request.action));
       return;
     case 'examine':
-      writeHeader(writer, version, DIAGNOSE, request.id);
+      writeHeader(writer, DIAGNOSE, request.id);
       writeDiagnostic(writer, request.diagnostic);
       return;
     case 'login':
-      writeHeader(writer, version, LOGIN, request.id);
+      writeHeader(writer, LOGIN, request.id);
       writeLoginStep(writer, request.step);
       return;
     case 'backup':
-      writeHeader(writer, version, BACKUP, request.id);
+      writeHeader(writer, BACKUP, request.id);
       writeTimeout(writer, request.timeoutMs);
       writer.u8(CONSISTENCIES.indexOf(request.consistency));
-      if (request.allowDiverged === true && mayHoldMore(version)) writer.boolean(true);
+      if (request.allowDiverged === true) writer.boolean(true);
       return;
     default:
       unreachable(request);
@@ -162,7 +159,6 @@ function writeFields(writer: ByteWriter, request: Request, version: number): voi
 function writeWatch(
   writer: ByteWriter,
   { from, start, end, filter, isPlace }: Extract<Request, { type: 'watch' }>,
-  version: number,
 ): void {
   writer
     .varint(from)
@@ -170,17 +166,7 @@ function writeWatch(
     .boolean(end !== undefined);
   if (end !== undefined) writer.byteString(end);
   writeFilter(writer, filter);
-  if (mayHoldMore(version)) writer.boolean(isPlace === true);
-}
-
-/** Whether a node that speaks this version knows the request. */
-export function isKnownIn(version: number, request: Request): boolean {
-  if (!isFirstVersion(version)) return true;
-  return !(
-    request.type === 'examine' ||
-    request.type === 'login' ||
-    (request.type === 'member' && request.change.type === 'raiseLevel')
-  );
+  writer.boolean(isPlace === true);
 }
 
 /** Returns the encoded command or query of a request; empty for other request types. */
@@ -191,13 +177,10 @@ export function requestPayload(request: Request): Uint8Array {
 }
 
 /** Encodes a request as one message in its own buffer. */
-export function encodeRequest(
-  request: Request,
-  version: number = CLIENT_PROTOCOL_VERSION,
-): Uint8Array {
+export function encodeRequest(request: Request): Uint8Array {
   const payload = requestPayload(request);
   const writer = new ByteWriter(REQUEST_OVERHEAD_BYTES + payload.length);
-  writeRequestFields(writer, request, version);
+  writeRequestFields(writer, request);
   return writer.raw(payload).finish();
 }
 
@@ -227,13 +210,33 @@ export class OversizedRequestError extends MalformedBytesError {
 }
 
 /**
+ * Like `decodeRequest`, but a request that is too long or too new fails alone: `reject` gets its
+ * response, and the result is undefined.
+ */
+export function readRequest(
+  bytes: Uint8Array,
+  reject: (response: Response) => void,
+): Request | undefined {
+  try {
+    return decodeRequest(bytes);
+  } catch (error) {
+    const isUnknown = error instanceof UnknownRequestError;
+    if (!isUnknown && !(error instanceof OversizedRequestError)) throw error;
+    const code = isUnknown ? 'wrong-version' : 'too-large';
+    const { id, message } = error;
+    reject({ type: 'error', id, code, message, outcome: 'not-applied', leader: '' });
+    return undefined;
+  }
+}
+
+/**
  * Decodes one request. Its command or query is a view of `bytes`. Throws `UnknownRequestError` for
  * a request of a later release, `OversizedRequestError`, and `MalformedBytesError` for anything
  * else that no client sends.
  */
 export function decodeRequest(bytes: Uint8Array): Request {
   const reader = new ByteReader(bytes);
-  const { version, tag } = readHeader(reader);
+  const tag = readTag(reader);
   const id = reader.varint();
   if (id === 0) throw new MalformedBytesError('request id 0 is reserved');
   // Check the size before decoding, which copies the request's strings into the heap unvalidated.
@@ -241,35 +244,29 @@ export function decodeRequest(bytes: Uint8Array): Request {
   if (isPlain && bytes.length > MAX_PLAIN_REQUEST_BYTES) {
     throw new OversizedRequestError(bytes.length, id);
   }
-  const request = decodeFields(reader, version, tag, id);
-  if (!mayHoldMore(version)) reader.end();
-  return request;
+  return decodeFields(reader, tag, id);
 }
 
-function decodeFields(reader: ByteReader, version: number, tag: number, id: number): Request {
+function decodeFields(reader: ByteReader, tag: number, id: number): Request {
   switch (tag) {
     case PROPOSE: {
       const timeoutMs = readTimeout(reader);
-      return { type: 'propose', id, timeoutMs, command: readPayload(reader, version) };
+      return { type: 'propose', id, timeoutMs, command: readPayload(reader) };
     }
     case QUERY: {
       const [timeoutMs, consistency] = [readTimeout(reader), readConsistency(reader)];
-      return { type: 'query', id, timeoutMs, consistency, query: readPayload(reader, version) };
+      return { type: 'query', id, timeoutMs, consistency, query: readPayload(reader) };
     }
     case LEADER_QUERY: {
       const timeoutMs = readTimeout(reader);
-      return { type: 'leaderQuery', id, timeoutMs, query: readPayload(reader, version) };
+      return { type: 'leaderQuery', id, timeoutMs, query: readPayload(reader) };
     }
     case WATCH: {
       const from = reader.varint();
       const start = reader.byteString();
       const end = reader.boolean() ? reader.byteString() : undefined;
       const filter = readFilter(reader);
-      // Release 0.1.0 does not send `isPlace`, the flag for a watch on a lock queue entry. It
-      // watches such an entry as a single key, so infer the flag from the key's form.
-      const isPlace = mayHoldMore(version)
-        ? reader.boolean()
-        : end === `${start}\0` && hasQueueShape(start);
+      const isPlace = reader.boolean();
       const watch = { type: 'watch', id, start, end, from, filter } as const;
       return isPlace ? { ...watch, isPlace } : watch;
     }
@@ -308,12 +305,11 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
     }
     case BACKUP: {
       const [timeoutMs, consistency] = [readTimeout(reader), readConsistency(reader)];
-      const isSet = mayHoldMore(version) && reader.remaining > 0 && reader.u8() === 1;
+      const isSet = reader.remaining > 0 && reader.u8() === 1;
       return { type: 'backup', id, timeoutMs, consistency, ...(isSet && { allowDiverged: true }) };
     }
     default:
-      if (mayHoldMore(version)) throw new UnknownRequestError(tag, id);
-      throw new MalformedBytesError(`unknown request type ${tag}`);
+      throw new UnknownRequestError(tag, id);
   }
 }
 

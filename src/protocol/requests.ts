@@ -202,7 +202,7 @@ export interface BackupOrigin {
   /** Log index of the last entry in the backup, or a later one. */
   readonly index: number;
   /** The cluster time of the state in the backup, in ms. */
-  readonly time: number;
+  readonly clusterTime: number;
 }
 
 export interface MemberStatus {
@@ -211,7 +211,7 @@ export interface MemberStatus {
   readonly role: 'voter' | 'learner';
   /**
    * The release that the member runs. Absent while the responding node is not connected to the
-   * member, or if the responding node runs release 0.1.0.
+   * member.
    */
   readonly release?: string;
   /** The highest cluster level that the member supports; absent when `release` is. */
@@ -255,10 +255,7 @@ export interface MachineReport {
   readonly effects: number;
   /** Whether this node is the leader, but has no handler for the pending effects. */
   readonly lacksHandler: boolean;
-  /**
-   * Number of timers and effects that failed permanently. Releases before 0.4.0 omit this field,
-   * `oldestEffectMs` and `divergedAt`.
-   */
+  /** Number of timers and effects that failed permanently. */
   readonly deadLetters?: number;
   /** How long the oldest pending effect has waited, in ms. */
   readonly oldestEffectMs?: number;
@@ -301,8 +298,7 @@ export interface StatusReport {
   readonly unhealthy: string;
   readonly members: readonly MemberStatus[];
   /**
-   * The cluster's level and the node's release. Absent while the node takes no part in a cluster,
-   * and from nodes of release 0.1.0.
+   * The cluster's level and the node's release. Absent while the node takes no part in a cluster.
    */
   readonly level?: LevelReport;
   /**
@@ -312,20 +308,17 @@ export interface StatusReport {
   readonly open?: string;
   /**
    * The node accepts other nodes without a certificate, so any process that reaches its port can
-   * act as a node. Absent unless it is true, and from releases that do not report it.
+   * act as a node. Absent unless it is true.
    */
   readonly plainNodes?: true;
   /**
    * Users' quotas and limits that are at least 90% used, and queues from 80%, each as a text.
-   * Absent when there are none, when the client may not see them, and from releases without them.
+   * Absent when there are none, and when the client may not see them.
    */
   readonly nearLimits?: readonly string[];
-  /**
-   * The memory use and limit of the replicated state. Absent when nothing limits the state, and
-   * from releases that do not report it.
-   */
+  /** The memory use and limit of the replicated state. Absent when nothing limits the state. */
   readonly state?: StateReport;
-  /** Describes a slow disk; absent while it is fast, and from releases that do not report it. */
+  /** Describes a slow disk; absent while it is fast. */
   readonly slowDisk?: string;
   /**
    * A warning that the node's event loop was blocked for 500 ms or longer. Present for a minute
@@ -333,31 +326,24 @@ export interface StatusReport {
    */
   readonly blockedLoop?: string;
   /**
-   * A warning that the node's certificate or its CA expires soon, or has expired; absent otherwise,
-   * and from releases that do not report it.
+   * A warning that the node's certificate or its CA expires soon, or has expired; absent otherwise.
    */
   readonly certificate?: string;
   /**
    * Whether the node knows a leader, has applied what is committed, and is a voter unless it is to
-   * stay a learner. Absent from releases that do not report it.
+   * stay a learner.
    */
   readonly ready?: boolean;
   /**
    * Describes the members that do not respond to this leader, or reports that no member reaches
-   * this node. Absent when neither is the case, and from releases that do not report it.
+   * this node. Absent when neither is the case.
    */
   readonly missing?: string;
   /** True if the node was removed from the cluster, and knows it; otherwise absent. */
   readonly removed?: true;
-  /**
-   * The user-defined state machines. Absent when no member hosts one, and from releases that do not
-   * report them.
-   */
+  /** The user-defined state machines. Absent when no member hosts one. */
   readonly machines?: readonly MachineReport[];
-  /**
-   * The state machines that were dropped. Absent when there are none, and from releases that do not
-   * report them.
-   */
+  /** The state machines that were dropped. Absent when there are none. */
   readonly droppedMachines?: readonly DroppedMachineReport[];
   /**
    * The tokens that identify the commands and timers that were skipped with the option
@@ -391,7 +377,7 @@ export type Response =
       readonly outcome: 'not-applied' | 'unknown';
       /** Address of the leader, or ''. */
       readonly leader: string;
-      /** The error's structured details. Absent if it has none, and from releases before 0.4.0. */
+      /** The error's structured details. Absent if it has none. */
       readonly fields?: ErrorFields;
     }
   | { readonly type: 'status'; readonly id: number; readonly status: StatusReport }
@@ -421,16 +407,16 @@ export type Response =
 
 /**
  * A message that a node sends unrequested when the leader, the members or the level change. It is
- * also sent while a large request arrives, as a keepalive that clients of every release understand.
+ * also sent while a large request arrives, as a keepalive.
  */
 export interface LeaderNotice {
   readonly type: 'leader';
   readonly id: 0;
   /** The leader's address; '' when no leader is known. */
   readonly address: string;
-  /** The cluster's level; absent at level 1, and from releases before 0.3.0. */
+  /** The cluster's level; absent at level 1. */
   readonly level?: number | undefined;
-  /** The addresses of the voters; absent while none are known, and from releases before 0.4.0. */
+  /** The addresses of the voters; absent while none are known. */
   readonly members?: readonly string[] | undefined;
   /** See `ClientWelcome.revision`. Over the network, only the welcome carries it. */
   readonly revision?: number | undefined;

@@ -12,13 +12,12 @@ import {
   writeErrorFields,
 } from '../base/index.ts';
 import { readReplicaStatus, writeReplicaStatus } from './replica-codec.ts';
-import { CLIENT_PROTOCOL_VERSION, readAddresses } from '../wire/index.ts';
+import { readAddresses } from '../wire/index.ts';
 import { REQUEST_OVERHEAD_BYTES } from './limits.ts';
 import {
-  mayHoldMore,
   NO_PAYLOAD,
-  readHeader,
   readPayload,
+  readTag,
   writeBeforePayload,
   writeHeader,
 } from './message-header.ts';
@@ -54,57 +53,54 @@ const MEMBER_ROLES: readonly MemberStatus['role'][] = ['voter', 'learner'];
  * Writes a response without its payload. The caller appends `responsePayload`, so that events are
  * encoded once for many watches, without a copy for each.
  */
-export function writeResponseFields(writer: ByteWriter, response: Response, version: number): void {
-  writeFields(writer, response, version);
-  if ('payload' in response) writeBeforePayload(writer, version);
+export function writeResponseFields(writer: ByteWriter, response: Response): void {
+  writeFields(writer, response);
+  if ('payload' in response) writeBeforePayload(writer);
 }
 
-function writeFields(writer: ByteWriter, response: Response, version: number): void {
+function writeFields(writer: ByteWriter, response: Response): void {
   switch (response.type) {
     case 'ok':
-      writeHeader(writer, version, OK, response.id);
+      writeHeader(writer, OK, response.id);
       return;
     case 'error':
-      writeHeader(writer, version, ERROR, response.id);
-      writer.text(mayHoldMore(version) ? response.code : firstCode(response.code));
+      writeHeader(writer, ERROR, response.id);
+      writer.text(response.code);
       writer.text(response.message).u8(OUTCOMES.indexOf(response.outcome));
       writer.text(response.leader);
-      if (mayHoldMore(version) && response.fields) writeErrorFields(writer, response.fields);
+      if (response.fields) writeErrorFields(writer, response.fields);
       return;
     case 'status':
-      writeHeader(writer, version, STATUS, response.id);
+      writeHeader(writer, STATUS, response.id);
       writeStatus(writer, response.status);
-      if (mayHoldMore(version)) {
-        writeLevels(writer, response.status);
-        writer.text(response.status.open ?? '');
-        writeState(writer, response.status.state);
-        writer.text(response.status.slowDisk ?? '').text(response.status.certificate ?? '');
-        writeStatusExtensions(writer, response.status);
-      }
+      writeLevels(writer, response.status);
+      writer.text(response.status.open ?? '');
+      writeState(writer, response.status.state);
+      writer.text(response.status.slowDisk ?? '').text(response.status.certificate ?? '');
+      writeStatusExtensions(writer, response.status);
       return;
     case 'watchStarted':
-      writeHeader(writer, version, WATCH_STARTED, response.id);
+      writeHeader(writer, WATCH_STARTED, response.id);
       writer.varint(response.revision);
       return;
     case 'watchEvents':
-      writeHeader(writer, version, WATCH_EVENTS, response.id);
+      writeHeader(writer, WATCH_EVENTS, response.id);
       return;
     case 'watchEnded':
-      writeHeader(writer, version, WATCH_ENDED, response.id);
+      writeHeader(writer, WATCH_ENDED, response.id);
       writer.u8(WATCH_ENDS.indexOf(response.code)).varint(response.resumeFrom);
       writer.text(response.message);
       return;
     case 'backupStarted':
-      writeHeader(writer, version, BACKUP_STARTED, response.id);
+      writeHeader(writer, BACKUP_STARTED, response.id);
       writeOrigin(writer, response.origin);
       return;
     case 'backupChunk':
-      writeHeader(writer, version, BACKUP_CHUNK, response.id);
+      writeHeader(writer, BACKUP_CHUNK, response.id);
       return;
     case 'leader':
-      writeHeader(writer, version, LEADER, response.id);
+      writeHeader(writer, LEADER, response.id);
       writer.text(response.address);
-      if (!mayHoldMore(version)) return;
       writer.varint(response.level ?? 0);
       if (response.members !== undefined) writer.text(response.members.join());
       return;
@@ -113,56 +109,45 @@ function writeFields(writer: ByteWriter, response: Response, version: number): v
   }
 }
 
-/** Maps an error code to one that the first version of the client protocol knows. */
-function firstCode(code: string): string {
-  // Clients of release 0.1.0 try another node after `no-quorum`, and do not know newer codes.
-  return code === 'removed-node' || code === 'wiped-node' ? 'no-quorum' : code;
-}
-
 export function responsePayload(response: Response): Uint8Array {
   return 'payload' in response ? response.payload : NO_PAYLOAD;
 }
 
 /** Encodes a response as one message in its own buffer. */
-export function encodeResponse(
-  response: Response,
-  version: number = CLIENT_PROTOCOL_VERSION,
-): Uint8Array {
+export function encodeResponse(response: Response): Uint8Array {
   const payload = responsePayload(response);
   const writer = new ByteWriter(REQUEST_OVERHEAD_BYTES + payload.length);
-  writeResponseFields(writer, response, version);
+  writeResponseFields(writer, response);
   return writer.raw(payload).finish();
 }
 
 /** Decodes one message; payloads are views of `bytes`. Throws `MalformedBytesError`. */
 export function decodeResponse(bytes: Uint8Array): Response {
   const reader = new ByteReader(bytes);
-  const { version, tag } = readHeader(reader);
+  const tag = readTag(reader);
   const id = reader.varint();
-  const response = decodeFields(reader, version, tag, id);
+  const response = decodeFields(reader, tag, id);
   if (id === 0 && response.type !== 'leader') throw new MalformedBytesError(BAD_ID);
-  if (!mayHoldMore(version)) reader.end();
   return response;
 }
 
-function decodeFields(reader: ByteReader, version: number, tag: number, id: number): Response {
+function decodeFields(reader: ByteReader, tag: number, id: number): Response {
   switch (tag) {
     case OK:
-      return { type: 'ok', id, payload: readPayload(reader, version) };
+      return { type: 'ok', id, payload: readPayload(reader) };
     case ERROR: {
       const code = reader.text();
       const message = reader.text();
       const outcome = oneOf(OUTCOMES, reader.u8());
       const error = { type: 'error', id, code, message, outcome, leader: reader.text() } as const;
-      const hasFields = mayHoldMore(version) && reader.remaining > 0;
-      return hasFields ? { ...error, fields: readErrorFields(reader) } : error;
+      return reader.remaining > 0 ? { ...error, fields: readErrorFields(reader) } : error;
     }
     case STATUS:
-      return { type: 'status', id, status: readStatus(reader, version) };
+      return { type: 'status', id, status: readStatus(reader) };
     case WATCH_STARTED:
       return { type: 'watchStarted', id, revision: reader.varint() };
     case WATCH_EVENTS:
-      return { type: 'watchEvents', id, payload: readPayload(reader, version) };
+      return { type: 'watchEvents', id, payload: readPayload(reader) };
     case WATCH_ENDED: {
       const code = oneOf(WATCH_ENDS, reader.u8());
       const resumeFrom = reader.varint();
@@ -171,7 +156,7 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
     case BACKUP_STARTED:
       return { type: 'backupStarted', id, origin: readOrigin(reader) };
     case BACKUP_CHUNK:
-      return { type: 'backupChunk', id, payload: readPayload(reader, version) };
+      return { type: 'backupChunk', id, payload: readPayload(reader) };
     case LEADER:
       if (id !== 0) throw new MalformedBytesError(BAD_ID);
       return leaderNotice(reader);
@@ -182,7 +167,7 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
 
 function leaderNotice(reader: ByteReader): LeaderNotice {
   const notice = { type: 'leader', id: 0, address: reader.text() } as const;
-  const level = reader.remaining > 0 ? reader.varint() : 0;
+  const level = reader.varint();
   const members = reader.remaining > 0 ? readAddresses(reader.text()) : undefined;
   return { ...notice, ...(level === 0 ? {} : { level }), ...(members && { members }) };
 }
@@ -195,7 +180,7 @@ function oneOf<T>(values: readonly T[], index: number): T {
 
 function writeOrigin(writer: ByteWriter, origin: BackupOrigin): void {
   writer.text(origin.clusterName).text(origin.clusterId).text(origin.node);
-  writer.varint(origin.revision).varint(origin.index).varint(origin.time);
+  writer.varint(origin.revision).varint(origin.index).varint(origin.clusterTime);
 }
 
 function readOrigin(reader: ByteReader): BackupOrigin {
@@ -205,7 +190,7 @@ function readOrigin(reader: ByteReader): BackupOrigin {
     node: line(reader),
     revision: reader.varint(),
     index: reader.varint(),
-    time: reader.varint(),
+    clusterTime: reader.varint(),
   };
 }
 
@@ -221,10 +206,7 @@ function writeStatus(writer: ByteWriter, status: StatusReport): void {
   }
 }
 
-/**
- * Writes the cluster level, then each member's release and highest level. Release 0.1.0 has none of
- * these fields.
- */
+/** Writes the cluster level, then each member's release and highest level. */
 function writeLevels(writer: ByteWriter, { level, members }: StatusReport): void {
   writer.boolean(level !== undefined);
   if (level === undefined) return;
@@ -302,9 +284,7 @@ function withHealth(reader: ByteReader, machine: MachineReport): MachineReport {
   return { ...machine, deadLetters, oldestEffectMs, divergedAt: reader.varint() };
 }
 
-/**
- * Reads a list, or returns an empty one if the message ends here, as it does from earlier releases.
- */
+/** Reads a list, or returns an empty one if the message ends here. */
 function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
   const count = reader.remaining === 0 ? 0 : reader.varint();
   return Array.from({ length: count }, () => read(reader));
@@ -321,10 +301,8 @@ function readState(reader: ByteReader): StateReport | undefined {
   return { usedBytes: reader.varint(), limitBytes: reader.varint(), smallest: line(reader) };
 }
 
-function readStatus(reader: ByteReader, version: number): StatusReport {
-  const first = readFirstStatus(reader);
-  if (!mayHoldMore(version)) return first;
-  const status = readLevels(reader, first);
+function readStatus(reader: ByteReader): StatusReport {
+  const status = readLevels(reader, readBasicStatus(reader));
   const open = line(reader);
   const state = readState(reader);
   const slowDisk = reader.remaining === 0 ? '' : line(reader);
@@ -382,7 +360,7 @@ function readLevels(reader: ByteReader, status: StatusReport): StatusReport {
   return { ...status, members, level };
 }
 
-function readFirstStatus(reader: ByteReader): StatusReport {
+function readBasicStatus(reader: ByteReader): StatusReport {
   return {
     id: line(reader),
     address: line(reader),

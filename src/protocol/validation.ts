@@ -48,16 +48,6 @@ export function parseSwitch(typed: string): boolean | undefined {
   return /^(?:false|no|off|0)$/i.test(typed) ? false : undefined;
 }
 
-/**
- * Reads the text form of a replica's `create`; undefined if it is malformed. A time needs a time
- * zone, so that it means the same in every replica. A plain date is midnight UTC.
- */
-export function parseCreate(typed: string): boolean | Date | undefined {
-  const withSeconds = typed.replace(/(T\d\d:\d\d)(?=[Z+-])/, '$1:00');
-  const date = z.union([z.iso.date(), z.iso.datetime({ offset: true })]);
-  return date.safeParse(withSeconds).success ? new Date(withSeconds) : parseSwitch(typed);
-}
-
 const changeSchema = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('add'),

@@ -9,7 +9,7 @@
 import type { LogIndex } from './types.ts';
 
 export class ApplyDelay {
-  /** The last reported applied index, if any. Nodes of release 0.2.0 do not report one. */
+  /** The last reported applied index, if any. */
   applied: LogIndex | undefined = undefined;
   /**
    * The latest tick at which the state machine is known to have been current. Invariant: every

@@ -192,7 +192,7 @@ export function handleTimeoutNow(core: Core, message: TimeoutNowRequest): void {
   const { role } = core;
   if (role.type !== 'follower' || role.leader !== message.from || !core.mayCampaign) return;
   // Decline the transfer if this node's state machine lags, and the leader chose this node without
-  // knowing that. A leader of release 0.2.0 does not track applied indexes.
+  // knowing that.
   if (message.informed !== true && yields(core)) return;
   role.campaignWhenDurable = true;
   campaignIfDurable(core);

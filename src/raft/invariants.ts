@@ -125,6 +125,9 @@ function checkLog(core: Core, assert: Assert): void {
   assert(log.lastTerm <= core.term, 'no entry is of a later term than the node');
   assert(log.termAt(core.commitIndex) !== undefined, 'the term at the commit index is known');
   assert(memberships.index <= log.lastIndex, 'the active membership is in the log');
+  if (memberships.index <= snapshotIndexOf(core)) return;
+  const { type = 'membership' } = log.entryInMemory(memberships.index) ?? {};
+  assert(type === 'membership', 'the entry of the active membership was not replaced');
 }
 
 function checkRole(core: Core, assert: Assert): void {

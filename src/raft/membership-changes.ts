@@ -23,10 +23,11 @@ export function changeMembership(
   core: Core,
   target: MembershipTarget,
   time: number,
+  isUrgent: boolean,
 ): MembershipResult {
   const { role } = core;
   if (role.type !== 'leader' || role.retiring) return { type: 'refused', reason: 'notLeader' };
-  const reason = rejectionOf(core, role, target);
+  const reason = rejectionOf(core, role, target, isUrgent);
   if (reason !== undefined) return { type: 'refused', reason };
   const step = firstStep(core.membership, target);
   if (sameMembership(step, core.membership)) return { type: 'refused', reason: 'unchanged' };
@@ -38,6 +39,7 @@ function rejectionOf(
   core: Core,
   role: LeaderRole,
   target: MembershipTarget,
+  isUrgent: boolean,
 ): Rejection | undefined {
   const { membership } = core;
   if (role.transfer !== undefined) return 'transferring';
@@ -50,7 +52,7 @@ function rejectionOf(
     if (membership.voters.includes(id)) continue;
     // A voter with an unknown store id would count towards the quorum size, but could never vote.
     if (target.members[id]!.storeId === '') return 'invalid';
-    if (!hasCaughtUp(core, role, id)) return 'notCaughtUp';
+    if (!hasCaughtUp(core, role, id, isUrgent)) return 'notCaughtUp';
   }
   return undefined;
 }
@@ -93,8 +95,9 @@ function replacesVotersDisk(membership: Membership, target: MembershipTarget): b
  * Whether a learner is responsive and holds every entry that was committed one heartbeat ago
  * (thesis 4.2.1). It must also hold the membership entry with its store id: a node votes only if
  * its own log has that entry (`Core.mayVote`), so it would count as a voter, but could not vote.
+ * @param isUrgent whether it may lag, which only delays commits
  */
-function hasCaughtUp(core: Core, role: LeaderRole, id: NodeId): boolean {
+function hasCaughtUp(core: Core, role: LeaderRole, id: NodeId, isUrgent = false): boolean {
   const progress = role.progress.get(id);
   return (
     progress !== undefined &&
@@ -102,7 +105,7 @@ function hasCaughtUp(core: Core, role: LeaderRole, id: NodeId): boolean {
     hasStore(memberOf(core.membership, id)!) &&
     progress.state.type === 'replicate' &&
     core.responds(progress) &&
-    progress.match >= role.catchUpMark &&
+    (isUrgent || progress.match >= role.catchUpMark) &&
     progress.match >= role.termStart &&
     progress.match >= core.memberships.index
   );

@@ -17,7 +17,7 @@ import {
   namedVersions,
   normalizedMembership,
 } from './membership.ts';
-import type { Member, Membership, NodeId } from './types.ts';
+import type { LoggedMembership, Member, Membership, NodeId, Seal } from './types.ts';
 
 /** The format version at cluster level 1. */
 const WITHOUT_LEVEL = 2;
@@ -31,6 +31,8 @@ const WITH_LEVEL = 3;
 const WITH_TIMEOUT = 4;
 /** The value written when the membership sets no election timeout. */
 const NO_TIMEOUT = 0;
+/** A seal is written as its position here. */
+const SEALS = [undefined, 'open', 'closed'] as const;
 
 function writeIds(writer: ByteWriter, ids: readonly NodeId[]): void {
   writer.varint(ids.length);
@@ -51,7 +53,7 @@ function readIds(reader: ByteReader): NodeId[] {
 /**
  * Encodes a membership, in this order: format version, cluster level and its first release (from
  * format 3), cluster id, voters, outgoing, learners, promotable, members by id, election timeout
- * (from format 4), and optionally the state machine's version (from format 3).
+ * (from format 4), seal (from level 8), and optionally the state machine's version (from format 3).
  */
 export function encodeMembership(membership: Membership): Uint8Array {
   const normalized = normalizedMembership(membership);
@@ -84,26 +86,36 @@ function versionAt(level: number): number {
   return supports(level, 'sharedElectionTimeout') ? WITH_TIMEOUT : WITH_LEVEL;
 }
 
-function writeEnd(writer: ByteWriter, membership: Membership): void {
+function writeEnd(writer: ByteWriter, membership: LoggedMembership): void {
   const { electionTimeoutMs } = membership;
   const level = levelOf(membership);
   if (supports(level, 'sharedElectionTimeout')) writer.varint(electionTimeoutMs ?? NO_TIMEOUT);
   else invariant(electionTimeoutMs === undefined, 'this level has no common timeout', level);
+  if (supports(level, 'loggedSeal')) writer.u8(SEALS.indexOf(membership.seal));
+  else invariant(membership.seal === undefined, 'this level has no seal', level);
   const machineVersion = machineVersionOf(membership);
   if (machineVersion === FIRST_MACHINE_VERSION) return;
   invariant(supports(level, 'machineVersions'), 'the first level knows no machine versions');
   writer.varint(machineVersion);
 }
 
-function readEnd(reader: ByteReader, level: number): Partial<Membership> {
+function readEnd(reader: ByteReader, level: number): Partial<LoggedMembership> {
   const electionTimeoutMs = supports(level, 'sharedElectionTimeout') ? reader.varint() : NO_TIMEOUT;
+  const seal = supports(level, 'loggedSeal') ? readSeal(reader) : undefined;
   const hasVersion = supports(level, 'machineVersions') && reader.remaining > 0;
   const machineVersion = hasVersion ? reader.varint() : FIRST_MACHINE_VERSION;
   reader.end();
   return {
     ...namedVersions({ level, machineVersion }),
     ...(electionTimeoutMs !== NO_TIMEOUT && { electionTimeoutMs }),
+    ...(seal !== undefined && { seal }),
   };
+}
+
+function readSeal(reader: ByteReader): Seal | undefined {
+  const number = reader.u8();
+  if (number >= SEALS.length) throw new MalformedBytesError(`a membership with seal ${number}`);
+  return SEALS[number];
 }
 
 function readLevel(reader: ByteReader): number {
@@ -128,7 +140,7 @@ function readLevel(reader: ByteReader): number {
  * Decodes a membership. Throws `MalformedBytesError` for invalid bytes, and `NewerFormatError` for
  * a cluster level that this release does not support.
  */
-export function decodeMembership(bytes: Uint8Array): Membership {
+export function decodeMembership(bytes: Uint8Array): LoggedMembership {
   const reader = new ByteReader(bytes);
   const level = readLevel(reader);
   const clusterId = reader.text();

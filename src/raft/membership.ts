@@ -1,7 +1,8 @@
 /** The members of a cluster, and the steps from one membership to the next (section 6). */
 import { FIRST_LEVEL, invariant, supports } from '../base/index.ts';
 import { NO_INDEX, NO_TERM } from './entry.ts';
-import type { Member, Membership, MembershipTarget, NodeId, SnapshotMeta } from './types.ts';
+import type { LoggedMembership, Member, Membership, MembershipTarget } from './types.ts';
+import type { NodeId, SnapshotMeta } from './types.ts';
 
 /** The membership of a node that has not joined a cluster yet. */
 export const emptyMembership: Membership = {
@@ -25,7 +26,7 @@ export function machineVersionOf({ machineVersion }: Pick<Membership, 'machineVe
 }
 
 type Versions = Pick<Membership, 'level' | 'machineVersion'>;
-type Timeout = Pick<Membership, 'electionTimeoutMs'>;
+type Settings = Pick<LoggedMembership, 'electionTimeoutMs' | 'seal'>;
 
 /** Whether the target has a higher cluster level or state machine version. */
 export function raisesVersions(current: Versions, target: Versions): boolean {
@@ -41,9 +42,12 @@ export function namedVersions(versions: Versions): Versions {
   };
 }
 
-/** Returns an object with only `electionTimeoutMs`, or an empty object if that is unset. */
-function namedTimeout({ electionTimeoutMs }: Timeout): Timeout {
-  return electionTimeoutMs === undefined ? {} : { electionTimeoutMs };
+/** Returns `electionTimeoutMs` and `seal`, omitting each if it is unset. */
+function namedSettings({ electionTimeoutMs, seal }: Settings): Settings {
+  return {
+    ...(electionTimeoutMs !== undefined && { electionTimeoutMs }),
+    ...(seal !== undefined && { seal }),
+  };
 }
 
 /** The first membership of a new cluster, in which every node votes. */
@@ -133,7 +137,7 @@ export function normalizedMembership(membership: Membership): Membership {
     promotable: sorted(membership.promotable),
     members: pick(membership.members, everyone),
     ...namedVersions(membership),
-    ...namedTimeout(membership),
+    ...namedSettings(membership),
   };
 }
 
@@ -142,12 +146,13 @@ function sameIds(a: readonly NodeId[], b: readonly NodeId[]): boolean {
 }
 
 /** Whether all fields are equal. Both memberships must be normalized. */
-export function sameMembership(a: Membership, b: Membership): boolean {
+export function sameMembership(a: LoggedMembership, b: LoggedMembership): boolean {
   return (
     a.clusterId === b.clusterId &&
     levelOf(a) === levelOf(b) &&
     machineVersionOf(a) === machineVersionOf(b) &&
     a.electionTimeoutMs === b.electionTimeoutMs &&
+    a.seal === b.seal &&
     sameIds(a.outgoing, b.outgoing) &&
     sameMembers(a, b)
   );
@@ -200,8 +205,7 @@ export function firstStep(current: Membership, target: MembershipTarget): Member
     machineVersion: Math.max(machineVersionOf(current), machineVersionOf(target)),
   };
   const { clusterId } = current;
-  const timeout = { ...namedTimeout(current), ...namedTimeout(target) };
-  const changed = { ...target, ...versions, ...timeout };
+  const changed = { ...target, ...versions, ...namedSettings(current), ...namedSettings(target) };
   const goal = normalizedMembership({ ...changed, clusterId, outgoing: [] });
   if (sameIds(goal.voters, current.voters)) return goal;
   const leaving = pick(current.members, current.voters);

@@ -33,6 +33,7 @@ import type {
   Entry,
   FetchRequest,
   LogIndex,
+  LoggedMembership,
   Membership,
   MembershipResult,
   MembershipTarget,
@@ -164,7 +165,7 @@ export class Raft {
     return isFollowerBehind(this.#core, id);
   }
 
-  get membership(): Membership {
+  get membership(): LoggedMembership {
     return this.#core.membership;
   }
 
@@ -243,8 +244,8 @@ export class Raft {
     this.#checker?.check();
   }
 
-  changeMembership(target: MembershipTarget, time: number): MembershipResult {
-    const result = changeMembership(this.#core, target, time);
+  changeMembership(target: MembershipTarget, time: number, isUrgent = false): MembershipResult {
+    const result = changeMembership(this.#core, target, time, isUrgent);
     this.#checker?.check();
     return result;
   }

@@ -140,7 +140,9 @@ function sendBatch(
  */
 function canSendFrom(core: Core, next: LogIndex): boolean {
   const { snapshot, snapshotUse } = core;
-  const isSent = snapshot !== undefined && (snapshot.index > 0 || snapshotUse.sendsSnapshotFirst);
+  // Before the first commit no snapshot can be saved, and the leader needs its followers for that.
+  const isPreferred = snapshotUse.sendsSnapshotFirst && core.commitIndex > 0;
+  const isSent = snapshot !== undefined && (snapshot.index > 0 || isPreferred);
   return !(next === 1 && isSent) && core.log.canSendFrom(next);
 }
 

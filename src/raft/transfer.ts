@@ -132,7 +132,7 @@ export function endInterim(core: Core, role: LeaderRole): void {
   if (role.transfer !== undefined || !isInterim(core, role)) return;
   const successor = bestSuccessor(core, role)!;
   const { applyDelay, match } = role.progress.get(successor)!;
-  // Fall back on the match index: nodes of release 0.2.0 do not report their applied index.
+  // Fall back on the match index while the successor has reported no applied index.
   const { applied = match } = applyDelay;
   if (applied >= role.termStart) startTransfer(core, successor);
 }

@@ -81,6 +81,18 @@ export interface Membership {
   readonly electionTimeoutMs?: number;
 }
 
+/** A membership as the log has it. Raft only carries the seal to every later leader. */
+export interface LoggedMembership extends Membership {
+  /** Absent: none has been set. */
+  readonly seal?: Seal;
+}
+
+/**
+ * - `closed`: a final backup may exist, which one more write would make incomplete.
+ * - `open`: no backup looks as if it had all writes.
+ */
+export type Seal = 'open' | 'closed';
+
 /** The state that must survive a crash besides the log. */
 export interface Metadata {
   readonly term: Term;
@@ -187,7 +199,7 @@ export interface AppendResponse extends MessageBase {
   readonly result:
     | { readonly type: 'accepted'; readonly matchIndex: LogIndex }
     | { readonly type: 'rejected'; readonly hintIndex: LogIndex; readonly hintTerm: Term };
-  /** The sender's applied index. Absent: unknown, as in messages of release 0.2.0. */
+  /** The sender's applied index. Absent: unknown. */
   readonly applied?: LogIndex;
   /**
    * Whether no watch or call on the sender waits for commits, so that the leader may delay a new
@@ -234,7 +246,7 @@ export interface TimeoutNowRequest extends MessageBase {
   readonly type: 'timeoutNowRequest';
   /**
    * Whether the leader tracks the applied indexes of its followers. If so, the target campaigns
-   * even if it lags. Absent: false, as in messages of release 0.2.0.
+   * even if it lags. Absent: false.
    */
   readonly informed?: boolean;
 }
@@ -373,6 +385,8 @@ export interface MembershipTarget {
   readonly machineVersion?: number;
   /** The new election timeout of the cluster. Absent: the timeout is unchanged. */
   readonly electionTimeoutMs?: number;
+  /** Absent: the seal is unchanged. */
+  readonly seal?: Seal;
 }
 
 export type MembershipResult =

@@ -138,7 +138,7 @@ function admit(
   if (verdict.type === 'refused')
     return registryError(verdict.code, verdict.message, verdict.fields);
   if (header.sequence > window.floor + 1 && !state.budget.admitsConcurrentWrites) {
-    // Clients of release 0.3 retry the write only if the message contains `maxWindowBytes`.
+    // The message is part of the replicated result, so it never changes.
     const rule = 'a session has one unacknowledged write at a time (maxWindowBytes)';
     return registryError(
       'overloaded',

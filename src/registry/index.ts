@@ -8,6 +8,7 @@ export type * from './hosted-jobs.ts';
 export type * from './hosted-state.ts';
 export { OWN_PROGRAM, RejectedCall } from './machine-caller.ts';
 export { SnapshotImage } from './snapshot/seed.ts';
+export { BLOCK_MARK } from './snapshot/snapshot-format.ts';
 export type { OpenSessions } from './authorization/authorization-state.ts';
 export { authorize } from './authorization/authorize.ts';
 export {
@@ -24,6 +25,7 @@ export { commandsInBatch, opensSession } from './schema/codec/command.ts';
 export type { LargeRevision, RegistryContext, RegistryCounts } from './node-contract.ts';
 export type { EventFeed } from './event-feed.ts';
 export type { RegistryView } from './registry-view.ts';
+export { shedding } from './shedding.ts';
 export { RegistryStateMachine } from './state-machine.ts';
 export type { Steps } from './steps.ts';
 export { type EventsSince } from './store/history.ts';

@@ -1,7 +1,8 @@
-import { MalformedBytesError, unreachable, type ErrorFields } from '../base/index.ts';
+import { finish, MalformedBytesError, unreachable, type ErrorFields } from '../base/index.ts';
 import { askMachine, checkNotDiverged } from './commands/machines.ts';
 import { checkSoughtKey } from './queries/key-limits.ts';
 import { decodeQuery, isTreeQuery, UnknownQueryError } from './schema/codec/query.ts';
+import { pastGet } from './schema/codec/range.ts';
 import { runRangeQuery } from './queries/range-query.ts';
 import { type Leases, listLocks, lockPlace, lockQueue, timeOf } from './queries/locks.ts';
 import { CurrentAuthorizationState } from './authorization/authorization-state.ts';
@@ -15,6 +16,7 @@ import { sessionWithKeys } from './queries/session-keys.ts';
 import { shownRights } from './queries/rights.ts';
 import { runTreeQuery } from './queries/hash-trees.ts';
 import { listChanges } from './queries/changes.ts';
+import { grants } from './queries/lock-grants.ts';
 import { pastLocks, pastQueue } from './queries/past-locks.ts';
 import { Page } from './queries/page.ts';
 import {
@@ -29,9 +31,10 @@ import { REGISTRY } from './machine-digests.ts';
 import { timeline } from './queries/revision-times.ts';
 import type { QueryResponse, RegistryQuery } from './schema/query-types.ts';
 import type { KeyView, SessionInfo } from './schema/types.ts';
-import type { ByteString } from './schema/basics.ts';
+import type { ByteString, Revision } from './schema/basics.ts';
 
-export type GetResponse = Extract<QueryResponse, { type: 'get' }>;
+/** A get of a past revision is a range of one key. */
+export type GetResponse = Extract<QueryResponse, { type: 'get' | 'range' }>;
 
 /**
  * Runs a query for a login on the current state. Malformed queries never make it throw. For a range
@@ -72,10 +75,15 @@ export function runGet(
   leases: Leases,
   key: ByteString,
   login: number,
+  revision: Revision,
 ): GetResponse | undefined {
   if (!mayGet(state, key, login) || checkNotDiverged(state, REGISTRY)) return undefined;
-  const response = get(state, timeForTtls(state, leases), key);
-  return response.type === 'get' ? response : undefined;
+  const time = timeForTtls(state, leases);
+  const response =
+    revision === 0
+      ? get(state, time, key)
+      : finish(runRangeQuery(state, time, pastGet(key, revision)));
+  return response.type === 'get' || response.type === 'range' ? response : undefined;
 }
 
 /** A quick check for the usual case. If it fails, `authorize` may still allow the get. */
@@ -132,6 +140,8 @@ function dispatch(
       );
     case 'authors':
       return authors(state, query);
+    case 'grants':
+      return grants(state, timeOf(state, leases), query);
     case 'owners':
       return owners(state, query);
     case 'treeHash':

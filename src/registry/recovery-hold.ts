@@ -29,11 +29,10 @@ export interface HeldState {
 
 /**
  * Adds the hold to a survivor's state or to a backup's, before a seed is made of it.
- * @param goneMs how long the lost cluster has neither granted anything nor renewed a session
  * @param date the present date. The hold begins after the downtime, which would otherwise end it.
  * @param isFinal whether the state lacks no grant
  */
-export function beginHold(state: RegistryState, goneMs = 0, date = 0, isFinal = false): HeldState {
+export function beginHold(state: RegistryState, date = 0, isFinal = false): HeldState {
   const { store } = state;
   const { revision } = store;
   const time = Math.max(store.time, state.dates.timeAt(date));
@@ -43,7 +42,7 @@ export function beginHold(state: RegistryState, goneMs = 0, date = 0, isFinal = 
     // The seed keeps etcd's leases, with their locks.
     if (owner === undefined || owner.lease !== undefined) continue;
     const stored = store.values.store(entry.latest.value);
-    const expiresAt = time + Math.max(0, owner.ttlMs + terms.delayMs - goneMs);
+    const expiresAt = time + owner.ttlMs + terms.delayMs;
     store.put({ key: entry.key, stored, session: NO_SESSION, expiresAt, node: '' });
   }
   // Those writes may have granted any other lock or job. A survivor without data knows no TTL.
@@ -63,7 +62,7 @@ export function beginHold(state: RegistryState, goneMs = 0, date = 0, isFinal = 
       store.put({ key, stored, session: NO_SESSION, expiresAt, node: latest.node });
     }
   }
-  holdMs = isFinal ? 0 : Math.max(0, holdMs - goneMs);
+  if (isFinal) holdMs = 0;
   if (holdMs > 0)
     store.put({
       key: HOLD_KEY,

@@ -11,7 +11,7 @@ import { REGISTRY } from './machine-digests.ts';
 import { beginHold, type HeldState } from './recovery-hold.ts';
 import { RegistryView } from './registry-view.ts';
 import { ResultPool } from './result-pool.ts';
-import { NO_SESSION, type ByteString } from './schema/basics.ts';
+import { NO_SESSION, type ByteString, type Revision } from './schema/basics.ts';
 import { INITIAL_LIMITS } from './schema/cluster-limits.ts';
 import { commandsInBatch, countCommands } from './schema/codec/command.ts';
 import { atLevel } from './schema/codec/error-fields.ts';
@@ -47,15 +47,9 @@ export class RegistryStateMachine {
   readonly joinedIn: typeof commandsInBatch = commandsInBatch;
   readonly countJoined: typeof countCommands = countCommands;
   readonly sentAs: typeof withoutLogin = withoutLogin;
-  /**
-   * The limits in this node's options, as release 0.1.0 reports them. That release rejects nodes
-   * that report different limits.
-   */
+  /** The limits in this node's options. Only a peer with another state machine compares them. */
   readonly configuration: string;
-  /**
-   * The limits in this node's options, as reported to releases after 0.1.0. Those take the limits
-   * from the log, so two nodes' options may differ.
-   */
+  /** The limits in this node's options. The log's apply, so two nodes' options may differ. */
   readonly proposedConfiguration: string;
   /** Shared with `view` and `feed`. Only `#replaceState` changes it. */
   readonly #current: { -readonly [Key in keyof CurrentState]: CurrentState[Key] };
@@ -215,8 +209,8 @@ export class RegistryStateMachine {
   }
 
   /** See `runGet`. The result is a part of the state, and is valid until the next command. */
-  peek(key: ByteString, login: number): GetResponse | undefined {
-    return runGet(this.#current.state, this.leaderSide.leases, key, login);
+  peek(key: ByteString, login: number, revision: Revision): GetResponse | undefined {
+    return runGet(this.#current.state, this.leaderSide.leases, key, login, revision);
   }
 
   *#querySteps(request: Uint8Array, login: number): Steps<Uint8Array> {
@@ -271,8 +265,8 @@ export class RegistryStateMachine {
   }
 
   /** Prepares a survivor's state for `intoSeed`. No node may run on this machine. */
-  beginHold(goneMs?: number, date?: number, isFinal?: boolean): HeldState {
-    return beginHold(this.#current.state, goneMs, date, isFinal);
+  beginHold(date?: number, isFinal?: boolean): HeldState {
+    return beginHold(this.#current.state, date, isFinal);
   }
 
   /** Like `beginAt` for the own state, which it consumes. A copy might not fit into the heap. */

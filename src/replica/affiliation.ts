@@ -1,5 +1,11 @@
 /** The cluster to which a replica belongs, and what follows when it meets another one. */
-import { HoldfastError, isRecovered, NO_HAND_OVER, wasRecoveredFrom } from '../base/index.ts';
+import {
+  HoldfastError,
+  lacksVoters,
+  lineageOf,
+  NO_HAND_OVER,
+  wasRecoveredFrom,
+} from '../base/index.ts';
 import type { Environment, NodeId, OutdatedBy } from '../node/index.ts';
 import type { NodePosition, OfferResponse, Voter } from '../transport/index.ts';
 import type { ReplicaSettings } from './contract.ts';
@@ -11,8 +17,6 @@ import { relationOf, type Relation } from './recognition.ts';
 
 /** The longest wait for discovery and its addresses before a node resumes on its store. */
 const SURVEY_MS = 3_000;
-/** The same, where survivors may have recovered the cluster while this replica was down. */
-const CAREFUL_SURVEY_MS = 30_000;
 /** A deposed leader steps down within this time, so one that still leads has its own cluster. */
 const RIVAL_MS = 5_000;
 /** The digits of a date in a start id, so that the ids sort by date. */
@@ -53,8 +57,7 @@ export class Affiliation {
     this.#parts = parts;
     this.boundId = settings.storedClusterId;
     this.#formerId = settings.formerClusterId ?? '';
-    const surveyMs = this.mayRecover && parts.hasGate !== true ? CAREFUL_SURVEY_MS : SURVEY_MS;
-    if (this.boundId !== '') this.#surveysUntilMs = environment.now() + surveyMs;
+    if (this.boundId !== '') this.#surveysUntilMs = environment.now() + SURVEY_MS;
   }
 
   /** The id of this replica's cluster; '' while it has none. */
@@ -101,17 +104,6 @@ export class Affiliation {
     return { ...position, storeId, electorates: sets.map((set) => set.map(voter)) };
   }
 
-  /** Whether the options allow a bootstrap now. */
-  get mayCreate(): boolean {
-    return (this.#parts.environment.date?.() ?? 0) < this.#parts.settings.createUntil;
-  }
-
-  /** Whether the options accept the loss of all data, and so that of the last writes. */
-  get mayRecover(): boolean {
-    const { isEphemeral, manualRecovery } = this.#parts.settings;
-    return isEphemeral === true && manualRecovery !== true && this.mayCreate;
-  }
-
   /**
    * A node resumes on the store only once the discovered replicas have responded: one of them may
    * belong to a restore of this cluster, or run on a copy of this store.
@@ -125,13 +117,7 @@ export class Affiliation {
     // If that one's discovery misses this replica, it resumes, and then this one yields.
     const copy = neighbors.responses().find((one) => this.#relation(one) === 'inferior-copy');
     if (copy !== undefined) return { type: 'copy', address: copy.address };
-    // While this replica's port was closed, new replicas may have bootstrapped an empty cluster.
-    const other = neighbors.responses().find((one) => this.#relation(one) === 'other-cluster');
-    if (other !== undefined && this.#parts.settings.isEphemeral === true && this.mayCreate)
-      return { type: 'outlived', address: other.address };
-    const { discovered, hasTried } = listing;
-    const hasList = this.mayRecover ? !('reason' in discovered) && discovered.length > 0 : hasTried;
-    const isComplete = hasList && neighbors.all().every(({ result }) => result);
+    const isComplete = listing.hasTried && neighbors.all().every(({ result }) => result);
     const isOver = isComplete || environment.now() >= (this.#surveysUntilMs ?? 0);
     return isOver ? undefined : { type: 'surveying' };
   }
@@ -144,7 +130,7 @@ export class Affiliation {
 
   /** Acts on a response. Returns whether it is from a replica whose placement counts. */
   meet(response: OfferResponse): boolean {
-    const { slot, search, notices, superseded } = this.#parts;
+    const { settings, slot, search, notices, superseded } = this.#parts;
     const { id, address, clusterId } = response;
     const own = this.clusterId;
     if (own === '') return search.mayJoin(clusterId);
@@ -153,43 +139,33 @@ export class Affiliation {
       slot.raft?.autopilot?.peerAt(id, address);
       return !this.#leadsBeside(response) && !this.#wouldLeadBeside(response);
     }
-    // A cluster that has a leader was not lost: a partition has misled the survivor's discovery.
-    const hasSplit = relation === 'successor' && this.#servesBeside(clusterId);
-    if (relation === 'other-cluster' || relation === 'possible-successor' || hasSplit) {
+    if (relation === 'other-cluster' && this.#hasBegunBeside(response)) {
+      const text = `${address} belongs to a cluster that discovery had hidden when this one began`;
+      superseded('wrong-cluster', `${text} on unused backups, without any data`);
+    } else if (relation === 'other-cluster' || relation === 'possible-successor') {
       notices.foundOtherCluster(own, clusterId, address);
     } else if (relation === 'successor') this.#yieldTo(response);
     else if (relation === 'inferior-copy') {
-      notices.repeat('error', waitsFor({ type: 'copy', address }));
+      notices.repeat('error', waitsFor({ type: 'copy', address }, settings));
     } else if (relation === 'superior-copy') {
       superseded('data-in-use', `${address} runs on a copy of this store, and has taken over`);
     }
     return false;
   }
 
-  /**
-   * Replaces the cluster by a successor that begins with this replica's data.
-   * @param why who or what has given the cluster up
-   */
-  recover(why: string): void {
+  /** Replaces the cluster by a successor that begins with this replica's data, for an operator. */
+  recover(): void {
     const { environment, slot } = this.#parts;
     const { knownId: clusterId, hasData } = this;
     if (!slot.rewrite({ type: 'recover', clusterId, hasData })) return;
     this.#surveysUntilMs = undefined;
     this.boundId = '';
+    const why = 'an operator has run `holdfast recover --abandon`';
     const text = `${why}: this replica replaces the cluster ${clusterId}`;
     const loss = hasData
       ? 'by one with its own data. Writes that only lost voters had are gone'
       : 'without data of its own. All data that no backup has are gone';
     environment.log('warn', `${text} ${loss}. ${NO_HAND_OVER}`);
-  }
-
-  /** Makes this replica, which is one of two voters, the only one. */
-  continueAlone(leastTerm: number): void {
-    if (!this.#parts.slot.rewrite({ type: 'soleVoter', leastTerm })) return;
-    const text =
-      'the other voter is gone for good. This replica has all its writes, and continues as the ' +
-      'only voter. Start another replica for redundancy';
-    this.#parts.environment.log('warn', `${text}. ${NO_HAND_OVER}`);
   }
 
   /** Call it when the store is emptied. With '', the replica is like a new one. */
@@ -209,11 +185,12 @@ export class Affiliation {
     return relationOf(own, response, isListed);
   }
 
-  /** Whether this replica's cluster serves, and that one may have been recovered by no person. */
-  #servesBeside(clusterId: string): boolean {
-    const { slot, search, settings } = this.#parts;
-    const hasLeader = (slot.status()?.leader ?? search.leader) !== undefined;
-    return hasLeader && settings.isEphemeral === true && isRecovered(clusterId);
+  /** Whether this cluster began empty and has accepted no write, unlike the responder's. */
+  #hasBegunBeside({ node }: OfferResponse): boolean {
+    const { hasGate, settings } = this.#parts;
+    const isEmpty = lineageOf(this.clusterId).ancestors.length === 0;
+    const isUnwritten = isEmpty && lacksVoters(this.position()?.voters ?? 0, settings.voters);
+    return hasGate === true && isUnwritten && (node?.voters ?? 0) > 1;
   }
 
   /** Whether this replica leads. It reports another leader of the same cluster id that stays. */
@@ -249,16 +226,14 @@ export class Affiliation {
 
   /**
    * Joins a successor. Data are given up only for a recovery: the option `restore` may have been
-   * left on by mistake, and they may be newer than its backup. Where recoveries need no person,
-   * several may have passed since this store was last used.
+   * left on by mistake, and they may be newer than its backup.
    */
   #yieldTo({ address, clusterId }: OfferResponse): void {
     const { environment, slot, superseded, hasGate } = this.#parts;
     if (this.hasData && hasGate === true) return;
     const own = `this replica's cluster ${this.clusterId}`;
     const text = `the cluster ${clusterId} at ${address} has replaced ${own}`;
-    const isGivenUp =
-      wasRecoveredFrom(clusterId, this.clusterId) || (this.mayRecover && isRecovered(clusterId));
+    const isGivenUp = wasRecoveredFrom(clusterId, this.clusterId);
     if (this.hasData && !isGivenUp) return superseded('wrong-cluster', text);
     if (!slot.discard()) return;
     this.rebind(clusterId);

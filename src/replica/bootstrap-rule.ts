@@ -1,30 +1,24 @@
 /**
- * Decides whether a replica without a cluster may bootstrap one.
+ * What a replica without a cluster knows of the others.
  *
- * Each replica contacts every address that it knows, and learns the addresses known there. The
- * contacted replica remembers the sender. So if two candidates reach a common replica, the later
- * one learns of the earlier one. Then either a cluster exists already, or only the candidate with
- * the lower address bootstraps. A replica that may not, or cannot, is no candidate.
+ * Finding no cluster proves nothing, since discovery may hide one. So these rules only keep a
+ * replica from bootstrapping. The permission comes from `holdfast init`, or from the backups.
  */
 import type { OfferResponse } from '../transport/index.ts';
 import type { Discovered } from './listing.ts';
-import { isClosedFor, isVacant, responseOf, type Neighbor } from './neighbors.ts';
+import { isVacant, responseOf, type Neighbor } from './neighbors.ts';
 import { outageOf, survivorsOf } from './outage.ts';
-import type { ClusterProblem, Silent, Wait } from './readiness.ts';
+import type { ClusterProblem, Doubt, Silent, Wait } from './readiness.ts';
 
-/**
- * How long nothing must have prevented a bootstrap before a replica starts one, so that replicas
- * that start together find each other.
- */
+/** Replicas that start together have found each other after this long. */
 export const SETTLE_MS = 3_000;
 /**
  * The age from which a replica's response is stale: the replica may have joined a cluster since.
  */
 const FRESH_MS = 2_500;
-/** Twice the age of a response must stay below the time that binds a replica in `Abstention`. */
 const MAX_SLACK_MS = 4_000;
 
-/** What a bootstrap adds to both times, where a long election timeout expects slow replicas. */
+/** What is added to both times, where a long election timeout expects slow replicas. */
 export function slackMsOf(electionTimeoutMs: number = 0): number {
   return Math.min(MAX_SLACK_MS, Math.max(0, 2 * electionTimeoutMs - FRESH_MS));
 }
@@ -32,47 +26,70 @@ export function slackMsOf(electionTimeoutMs: number = 0): number {
 export interface BootstrapView {
   readonly id: string;
   readonly address: string;
-  /** Whether the option `create` allows a bootstrap now. */
-  readonly mayCreate: boolean;
   readonly discovered: Discovered;
   /** Whether discovery lists a replica of this cluster. */
   readonly listsCluster?: (clusterId: string) => boolean;
-  /** See `FixedList`. If present, an address at which no process listens has responded. */
-  readonly expected?: number | undefined;
-  /** See `ReplicaSettings`. */
-  readonly vacantAfterMs?: number | undefined;
+  /** See `FixedList`. On this machine, an address at which no process listens has responded. */
+  readonly isLocal?: boolean | undefined;
   readonly neighbors: readonly Neighbor[];
   readonly nowMs: number;
   /** See `slackMsOf`. */
   readonly slackMs?: number;
 }
 
-/** Returns what prevents a bootstrap; undefined if nothing does. */
-export function bootstrapBlocker(view: BootstrapView): Wait | undefined {
-  const { id, address } = view;
-  const responses = view.neighbors.flatMap((one) => responseOf(one) ?? []);
-  const members = survivorsOf(responses);
-  if (members.length > 0) {
-    const problem = problemOf(view, members) ?? outageOf(members);
-    return { type: 'cluster-exists', problem, members: members.map((one) => one.address), address };
-  }
-  const gap = silence(view);
-  if (gap !== undefined) return gap;
-  if (!view.mayCreate) return { type: 'may-not-create' };
-  const unsure = evidenceGap(view) ?? shortfall(view);
-  if (unsure !== undefined) return unsure;
-  const candidates = responses.filter(({ mayCreate }) => mayCreate !== false);
-  const [lowest] = candidates.map((one) => one.address).toSorted();
-  if (lowest !== undefined && lowest < address) return { type: 'yields', address: lowest };
-  const twin = responses.find((one) => one.address === address && one.id !== id);
-  return twin && { type: 'same-address', id: twin.id, address };
+/** Returns why the replica has not joined a cluster that its neighbors have, if they have one. */
+export function existingCluster(view: BootstrapView): Wait | undefined {
+  const members = survivorsOf(view.neighbors.flatMap((one) => responseOf(one) ?? []));
+  if (members.length === 0) return undefined;
+  const problem = problemOf(view, members) ?? outageOf(members);
+  return { type: 'cluster-exists', problem, members: members.map((one) => one.address) };
 }
 
-/** Returns why this replica cannot be sure that it knows all others; undefined if it can. */
-export function evidenceGap(view: BootstrapView): Wait | undefined {
-  return (
-    silence(view) ?? (isListed(view) ? undefined : { type: 'unlisted', address: view.address })
-  );
+/**
+ * Whether this replica alone has the permission of `holdfast init`. Each replica announces its
+ * permission before it asks the others, so at least one of any two sees the other's.
+ * @param sinceMs when this replica got the permission
+ */
+export function isOnlyInitiator({ id, neighbors }: BootstrapView, sinceMs: number): boolean {
+  return neighbors.every((neighbor) => {
+    const response = responseOf(neighbor);
+    const isRival = response?.mayCreate === true && response.id !== id;
+    return neighbor.result !== undefined && neighbor.resultAtMs >= sinceMs && !isRival;
+  });
+}
+
+/** Counts the other replicas that stay, and have a lower address. */
+export function rankAmongWaiting({ address, neighbors }: BootstrapView): number {
+  const responses = neighbors.flatMap((one) => responseOf(one) ?? []);
+  return responses.filter((one) => one.startId !== undefined && one.address < address).length;
+}
+
+/** Returns why a replica may run that this one has not asked; undefined if nothing suggests so. */
+export function doubtIn(view: BootstrapView): Doubt | undefined {
+  const { discovered, neighbors, isLocal = false, nowMs, slackMs = 0 } = view;
+  if ('reason' in discovered) return { type: 'discovery-fails', reason: discovered.reason };
+  const silent = neighbors.flatMap((neighbor): Silent[] => {
+    const { address, result, resultAtMs } = neighbor;
+    const isFree = isLocal && isVacant(neighbor);
+    if (result !== undefined && 'reason' in result && !isFree) return [{ address, ...result }];
+    return result === undefined || nowMs - resultAtMs > FRESH_MS + slackMs ? [{ address }] : [];
+  });
+  if (silent.length > 0) return { type: 'silent', neighbors: silent };
+  return isListed(view) ? undefined : { type: 'unlisted' };
+}
+
+/** Returns the wait of a replica that has looked for a cluster, and found none. */
+export function waitWithoutCluster(view: BootstrapView): Wait {
+  const doubt = doubtIn(view);
+  if (doubt?.type === 'discovery-fails') return doubt;
+  if (doubt?.type === 'silent' && !doubt.neighbors.every(isClosed)) return doubt;
+  const closed = doubt?.type === 'silent' ? doubt.neighbors.map(({ address }) => address) : [];
+  return { type: 'needs-init', closed, isListed: isListed(view) };
+}
+
+/** Closed ports are usual in a first deploy, whose old processes have no replica. */
+function isClosed(one: Silent): boolean {
+  return one.isVacant === true && one.isRejected === false;
 }
 
 export function isListed({ id, address, discovered, neighbors }: BootstrapView): boolean {
@@ -82,26 +99,6 @@ export function isListed({ id, address, discovered, neighbors }: BootstrapView):
   return [address, ...aliases.map((alias) => alias.address)].some((one) =>
     discovered.includes(one),
   );
-}
-
-/** Returns the wait for the replicas that `expect` demands; undefined if they run. */
-export function shortfall({ id, neighbors, expected = 1 }: BootstrapView): Wait | undefined {
-  const running = new Set([id, ...neighbors.flatMap((one) => responseOf(one)?.id ?? [])]).size;
-  return running < expected ? { type: 'too-few', running, expected } : undefined;
-}
-
-export function silence(view: BootstrapView): Wait | undefined {
-  const { discovered, neighbors, expected, vacantAfterMs = Infinity, nowMs, slackMs = 0 } = view;
-  if ('reason' in discovered) return { type: 'discovery-fails', reason: discovered.reason };
-  const silent = neighbors.flatMap((neighbor): Silent[] => {
-    const { address, result, resultAtMs } = neighbor;
-    const isFree =
-      expected === undefined ? isClosedFor(neighbor, vacantAfterMs) : isVacant(neighbor);
-    if (result !== undefined && 'reason' in result && !isFree) return [{ address, ...result }];
-    return result === undefined || nowMs - resultAtMs > FRESH_MS + slackMs ? [{ address }] : [];
-  });
-  if (silent.length > 0) return { type: 'silent', neighbors: silent, vacantAfterMs };
-  return undefined;
 }
 
 function problemOf(

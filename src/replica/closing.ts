@@ -5,10 +5,14 @@
  *     open ──all leave──> sealed ──members are sealed──> saving ──final backup──> saved
  *       ^────────────────────┴───────a successor comes──────┘
  *
+ * The same happens when a voter must end, and those that stay are no majority. A leader that stays
+ * then returns to `open` with the loss of its leadership, or with the return of a majority.
+ *
  * A sealed node accepts no write and renews no session, also if it is elected later.
  */
 import { STOP_STEP_MS, type ReplicaSummary } from '../base/index.ts';
 import type { Environment } from '../node/index.ts';
+import { majority } from '../raft/index.ts';
 import type { Offer, Placement } from '../transport/index.ts';
 import type { ReplicaBackups } from './contract.ts';
 import type { ClosingView } from './leave-decision.ts';
@@ -46,6 +50,8 @@ export class Closing {
   readonly #environment: Environment;
   /** On the leader: the last offer of each replica. */
   readonly #offers = new Map<string, { readonly offer: Offer; readonly atMs: number }>();
+  /** The replicas that are known to leave. A voter among them needs no wait by a later leader. */
+  #left: readonly string[] = [];
   #leadsSinceMs = Infinity;
   #drainedAtMs = Infinity;
   #looksAtMs = -Infinity;
@@ -85,10 +91,10 @@ export class Closing {
   }
 
   /** Returns what the offers of this leaving replica add. */
-  offered(handOver: HandOver): Pick<Offer, 'stop' | 'isSealed'> {
+  offered(handOver: HandOver): Pick<Offer, 'stop' | 'isSealed' | 'left'> {
     const leftMs = handOver.sinceMs + this.#limitMs(handOver, undefined) - this.#environment.now();
     const stop = leftMs === Infinity ? 'draining' : leftMs <= DUE_MS ? 'due' : undefined;
-    return { stop, isSealed: this.#phase.type !== 'open' };
+    return { stop, isSealed: this.#phase.type !== 'open', left: this.#left };
   }
 
   noteOffer(offer: Offer): void {
@@ -123,25 +129,41 @@ export class Closing {
       const isLeavingSpare = offer.state !== 'up' && !members.some((one) => one.id === id);
       if (nowMs - atMs > (isLeavingSpare ? SILENT_SPARE_MS : SILENT_MS)) this.#offers.delete(id);
     }
-    if (own.state === 'up') return;
     const offers = Array.from(this.#offers.values(), ({ offer }) => offer);
     const ofMembers = members.map(({ id }) => this.#offers.get(id)?.offer);
     const isDue = [own, ...ofMembers].some((one) => one?.stop === 'due');
     const hasHeir = members.some(({ state }) => state === 'up');
-    const lacksVoter = members.some(({ id, role }) => role === 'voter' && !this.#offers.has(id));
+    const voters = members.flatMap(({ id, role }) => (role === 'voter' ? [id] : []));
+    this.#left = voters.filter((id) => hasLeft(id, offers));
+    const lacksVoter = voters.some((id) => !this.#offers.has(id) && !this.#left.includes(id));
     const knowsAllAfterMs = lacksVoter ? SILENT_MS : COLLECT_MS;
     const isUsed = offers.some(({ state, stop }) => state === 'up' || stop === 'draining');
+    // At its end, a voter that leaves would take the majority with it.
+    const staying = offers.filter(({ state, isFilled }) => state === 'up' && isFilled);
+    const goesOn = staying.length >= majority(voters.length);
     const phase = this.#phase;
-    if (phase.type === 'open') {
+    if (phase.type === 'saved') {
+      if (own.state === 'up' && goesOn) this.#reopen();
+    } else if (phase.type === 'open') {
       const knowsAll = isAlone || nowMs - this.#leadsSinceMs >= knowsAllAfterMs;
-      const closes = !hasHeir && (isDue || (knowsAll && !isUsed));
-      if (closes) this.#enter({ type: 'sealed', sinceMs: nowMs });
-    } else if (offers.some(({ state, isFilled }) => state === 'up' && (isFilled || !isDue))) {
+      const allLeave = own.state !== 'up' && !hasHeir && knowsAll && !isUsed;
+      if (allLeave || (isDue && !goesOn)) this.#enter({ type: 'sealed', sinceMs: nowMs });
+    } else if (isDue ? goesOn : offers.some(({ state }) => state === 'up')) {
       this.#enter({ type: 'open' });
     } else if (phase.type === 'sealed') {
       const isAgreed = ofMembers.every((one) => one?.isSealed === true);
       if (isAgreed || nowMs - phase.sinceMs >= SEAL_MS) this.#save().catch(() => undefined);
     }
+  }
+
+  /** Call it while this replica stays, and does not lead. Its cluster may come back. */
+  stay(): void {
+    if (this.#phase.type !== 'open') this.#reopen();
+  }
+
+  #reopen(): void {
+    if (this.#phase.type === 'saved') this.#phase = { type: 'open' };
+    this.#enter({ type: 'open' });
   }
 
   /** Gives up the final backup, since the replica ends. Its node stays sealed. */
@@ -165,4 +187,11 @@ export class Closing {
     this.#phase = next;
     this.#backups.seal(next.type !== 'open');
   }
+}
+
+/** Whether a replica's own offer says that it leaves, or else that of a former leader. */
+function hasLeft(id: string, offers: readonly Offer[]): boolean {
+  const own = offers.find((offer) => offer.id === id);
+  if (own === undefined) return offers.some(({ left }) => left?.includes(id));
+  return own.state !== 'up' && own.stop !== 'draining';
 }

@@ -3,17 +3,16 @@ import type { BackupStatus } from '../base/index.ts';
 import type { Environment, JoinedCluster, OutdatedBy, RaftNode, Survivor } from '../node/index.ts';
 import type { NodeId } from '../raft/index.ts';
 import type { Offer, OfferResult } from '../transport/index.ts';
-import type { GatedHost, GateView, LogPosition, Verdict, Yield } from './gate-view.ts';
+import type { GatedHost, GateView, GateWait, LogPosition, Verdict, Yield } from './gate-view.ts';
 
 export interface ReplicaSettings {
   readonly id: string;
   readonly address: string;
   readonly zone: string;
   readonly voters: number;
-  /**
-   * The date until which the replica may bootstrap a cluster, in ms since 1970. May be infinite.
-   */
-  readonly createUntil: number;
+  readonly clusterName: string;
+  /** The option `discover` as the text of a flag; absent for a function. */
+  readonly discover?: string | undefined;
   /** The cluster whose data the replica's store holds at the start; '' for none. */
   readonly storedClusterId: string;
   /** See `StoredMember`. */
@@ -25,27 +24,18 @@ export interface ReplicaSettings {
   readonly isAdvertised?: boolean;
   /** The cluster in which the replica was a spare before its start; absent or '' for none. */
   readonly formerClusterId?: string;
-  /** Whether the store is never used again once the replica has lost its address. */
-  readonly isEphemeral?: boolean;
-  /** Whether a person must decide before a survivor gives up writes that it may lack. */
-  readonly manualRecovery?: boolean;
   readonly electionTimeoutMs?: number;
-  /**
-   * An address whose port has been closed for this long has no replica, and no store that may
-   * return. Absent: that is never certain.
-   */
-  readonly vacantAfterMs?: number | undefined;
   /** Present if discovery always returns the same addresses. */
   readonly fixedList?: FixedList | undefined;
-  readonly versions: Pick<Offer, 'release' | 'newestLevel' | 'holdsLevel' | 'machines' | 'budget'>;
+  readonly versions: Pick<
+    Offer,
+    'release' | 'newestLevel' | 'holdsLevel' | 'machines' | 'budget' | 'stage'
+  >;
 }
 
 export interface FixedList {
-  /**
-   * Present if the addresses are ports of this machine that need not all be in use: the number of
-   * replicas that must run for a bootstrap.
-   */
-  readonly expected?: number;
+  /** Whether the addresses are ports of this machine, which need not all be in use. */
+  readonly isLocal: boolean;
 }
 
 /** A change of a store on which no node runs. */
@@ -56,8 +46,6 @@ export type StoreEdit =
   | { readonly type: 'outdated'; readonly by: OutdatedBy }
   /** Changes nothing, but locks the store, which holds the data of a removed member. */
   | { readonly type: 'keep' }
-  /** Makes this replica the only voter, if it still is one of two. */
-  | { readonly type: 'soleVoter'; readonly leastTerm: number }
   /** Saves the data beside the backups, and rejects unless the store may be emptied then. */
   | Yield
   /** Begins a successor of this cluster, with the store's data if it has any. */
@@ -91,20 +79,21 @@ export interface StoredState {
 export interface ReplicaBackups {
   /** Whether the storage had a backup at the last look. */
   readonly hasBackup: boolean;
-  /** The highest record at the last look, unless it is of 0.6.0, a copy or another environment. */
+  /** The highest record at the last look, unless it is of a copy or another environment. */
   readonly owner: { readonly clusterId: string; readonly members: readonly string[] } | undefined;
   /** False while this replica's node, whenever it leads, rejects writes until the gate agrees. */
   readonly isAdmitted: boolean;
+  /** Whether its node leads, but a later cluster may have writes that no backup has. */
+  readonly needsRevert: boolean;
   admit(isAdmitted: boolean): void;
   guard(host: GatedHost): void;
   /**
    * Resolves once the gate has decided. A claim that has won is renewed until the node leads, or
    * until `abandonClaim`.
-   * @param waits gets the reason of a wait; '' if that is about the peers
    */
   pass(
     view: () => GateView,
-    waits: (reason: string) => void,
+    waits: (wait: GateWait) => void,
     signal: AbortSignal,
   ): Promise<Verdict>;
   abandonClaim(): void;
@@ -116,8 +105,6 @@ export interface ReplicaBackups {
   newerThan(
     own: LogPosition | undefined,
   ): Promise<{ machine: Survivor['machine']; file: { readonly index: number } } | undefined>;
-  /** How long the lost cluster has been gone, if this replica's claim has won; otherwise 0. */
-  readonly goneMs: number;
   /** For this long, a leader saves each change at once. */
   hurry(forMs: number): void;
   /** Makes this replica's node reject writes whenever it leads, or sends it back to the gate. */

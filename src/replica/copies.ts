@@ -1,6 +1,7 @@
 /** Counts the replicas that hold the cluster's data. */
-import type { ReplicaSummary } from '../base/index.ts';
+import { lacksVoters, type ReplicaSummary } from '../base/index.ts';
 import type { Placement } from '../transport/index.ts';
+import type { Wait } from './readiness.ts';
 
 /** Whether so many staying members hold the data that a removed replica may delete its copy. */
 export function hasEnoughCopies({ members, wantedVoters }: Placement): boolean {
@@ -15,4 +16,12 @@ export function lackOfCopies(replicas: readonly ReplicaSummary[], wantedVoters: 
   const copies = replicas.length - lacking.length;
   const wanted = Math.min(wantedVoters, replicas.length);
   return copies < wanted ? `only ${copies} of ${wanted} copies of the data are up to date` : '';
+}
+
+/** Returns the wait of a cluster that accepts no write, since too few replicas run. */
+export function lackOfVoters(placement: Placement | undefined): Wait | undefined {
+  const { members = [], wantedVoters: wanted = 0 } = placement ?? {};
+  const voters = members.filter(({ role }) => role === 'voter');
+  const isShort = lacksVoters(voters.length, wanted) && members.length < wanted;
+  return isShort ? { type: 'needs-voters', wanted } : undefined;
 }

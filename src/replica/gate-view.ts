@@ -1,5 +1,6 @@
 /** What a process shows to the gate in `src/backups/gate.ts`, and what it gets back. */
 import type { HoldfastError } from '../base/index.ts';
+import type { Seal } from '../raft/index.ts';
 
 /** The end of a log. A spare has its cluster, and the index 0. */
 export interface LogPosition {
@@ -19,15 +20,12 @@ export interface GateView {
   readonly log: LogPosition | undefined;
   /** Where the log ended when the stop of all sealed it. Later leaders add no client's write. */
   readonly sealedIndex?: number | undefined;
-  /** Whether it is one of two voters with ephemeral stores, and so has every committed entry. */
-  readonly isHalf: boolean;
-  /** Whether discovery has ever listed it, or it has `advertise`. Its store must work, too. */
+  /** What the log, or the data directory of one machine, says of a final backup. */
+  readonly seal?: Seal | undefined;
+  /** Whether discovery has ever listed it, or it has `advertise`, or `holdfast init` asks it. */
   readonly isEligible: boolean;
-  readonly mayCreate: boolean;
-  /** Whether the options let it give up data without a person. */
-  readonly mayRecover: boolean;
-  /** After this long, a closed port has no disk that may return. Undefined: never. */
-  readonly returnMs: number | undefined;
+  /** The command by which a person lets it begin a cluster that may lack acknowledged writes. */
+  readonly consent: 'init' | 'revert' | undefined;
   readonly peers: Peers;
 }
 
@@ -35,35 +33,35 @@ export interface GateView {
 export interface Peers {
   /** The cluster that has a leader, or soon will. `unknown`: they have had too little time. */
   readonly running: 'own' | 'other' | 'unknown' | 'none';
-  readonly survivors: readonly Survivor[];
-  /** Whether discovery lists an address that does not respond, or only ports that are closed. */
-  readonly missing: 'silent' | 'closed' | undefined;
-  /** Whether the rule for replicas without a storage would let this one begin now. */
+  /** The logs of the other replicas that have a cluster. */
+  readonly survivors: readonly LogPosition[];
+  /** Whether all listed replicas have responded for a while that they have no cluster. */
   readonly agree: boolean;
-}
-
-interface Survivor {
-  readonly log: LogPosition;
-  /** Whether it comes before this process in a recovery. */
-  readonly isAhead: boolean;
-  /** Whether its options leave a recovery to a person. */
-  readonly isManual: boolean;
+  /** Whether another of them is due to begin the cluster on an unused storage. */
+  readonly defers?: boolean;
 }
 
 /** The facts of a process whose peers do not matter: a leader, or the holder on one machine. */
 export const WITHOUT_PEERS: Omit<GateView, 'node' | 'log'> = {
-  isHalf: false,
   isEligible: true,
-  mayCreate: true,
-  mayRecover: false,
-  returnMs: undefined,
-  peers: { running: 'none', survivors: [], missing: undefined, agree: true },
+  consent: undefined,
+  peers: { running: 'none', survivors: [], agree: true },
 };
+
+/** Why the gate has not decided yet. */
+export interface GateWait {
+  /** For the log; '' if the wait is about the peers. */
+  readonly text: string;
+  /** The command that would end the wait. */
+  readonly needs: GateView['consent'];
+  /** Whether it waits for a service, which may have data beyond the backups. */
+  readonly isOwned: boolean;
+}
 
 /** The storage has later data than the log. */
 export interface Yield {
   readonly type: 'yield';
-  /** The cluster that has them. */
+  /** The cluster that has them; '' if it has ended, and the next one has not begun. */
   readonly successor: string;
   /** Whether the log may have writes that those lack, so that it must be saved first. */
   readonly saves: boolean;
@@ -74,10 +72,8 @@ export interface Yield {
 }
 
 export type Verdict =
-  /** Go on with the own cluster, or begin a new one with the newest data. */
+  /** Go on with the own cluster, or begin a new one with the newest backup. */
   | { readonly type: 'resume' | 'begin' }
-  /** Become the only voter, in this term or a later one. */
-  | { readonly type: 'continue'; readonly term: number }
   | Yield
   | { readonly type: 'fail'; readonly error: HoldfastError };
 
@@ -87,8 +83,8 @@ export interface GatedHost {
   readonly name: string;
   /** Where a new replica can find its cluster. */
   readonly addresses: () => readonly string[];
+  /** Whether it is a release command, whose disk ends with it. */
   readonly isEphemeral: boolean;
-  readonly mayRecover: () => boolean;
   /** Called when its node leads, and must stop. The node is sealed already. */
   readonly dismissed: (verdict: Verdict) => void;
 }

@@ -1,11 +1,10 @@
 import { HoldfastError, messageOf } from '../base/index.ts';
 import type { LogStore, RecoveredLog } from '../log-store/index.ts';
-import { becomeSoleVoter, beginSuccessor, markOutdated, replayStore } from '../node/index.ts';
+import { beginSuccessor, markOutdated, replayStore } from '../node/index.ts';
 import type { Environment, LogNoteKeeper, NodeId, Survivor } from '../node/index.ts';
 import { isSeed, restoreFrom } from '../node/index.ts';
 import type { ReplicaBackups, StoreEdit } from './contract.ts';
 import type { Yield } from './gate-view.ts';
-import { partnersOf } from './recovery-rule.ts';
 import { endOf, markAsSpare, membershipsOf } from './stored-member.ts';
 
 /** The replica that owns a store. */
@@ -69,14 +68,7 @@ export class IdleStore {
     if (edit.type === 'spare') return await markAsSpare(store, edit.clusterId);
     if (edit.type === 'outdated') return await markOutdated(store, edit.by);
     if (edit.type === 'recover') return await this.#recover(recovered, edit.clusterId, owner);
-    if (edit.type === 'yield') return await this.#yield(recovered, edit, owner);
-    const id = owner.id as NodeId;
-    const membership = membershipsOf(recovered).at(-1);
-    // Check again: the node may have received entries while it was stopping.
-    if (membership === undefined || partnersOf(membership, id, recovered.storeId).length === 0)
-      return;
-    const { leastTerm } = edit;
-    await becomeSoleVoter(store, recovered, { id, membership, leastTerm }, this.#environment);
+    await this.#yield(recovered, edit, owner);
   }
 
   async #yield(recovered: RecoveredLog, verdict: Yield, owner: StoreOwner): Promise<void> {
@@ -107,13 +99,12 @@ export class IdleStore {
     const membership = membershipsOf(recovered).at(-1);
     const hasLog = membership !== undefined && !isSeed(membership);
     const position = hasLog ? endOf(recovered, clusterId) : undefined;
-    const goneMs = owner.backups?.goneMs ?? 0;
     const backup = await owner.backups?.newerThan(position);
     const machine = backup?.machine ?? (await this.#load(membership, owner));
     const lastIndex = Math.max(recovered.lastIndex, backup?.file.index ?? 0);
     const { id, address, clusterName } = owner;
     const own = { id: id as NodeId, member: { address, storeId: recovered.storeId }, machine };
-    const old = { clusterName, clusterId, membership, lastIndex, goneMs };
+    const old = { clusterName, clusterId, membership, lastIndex };
     await beginSuccessor(this.#store, { ...own, ...old }, this.#environment);
   }
 
@@ -125,7 +116,8 @@ export class IdleStore {
       // The replay opens the store itself.
       await this.release();
       this.#isOpen = true;
-      await replayStore(this.#store, machine, this.#environment, notes, owner.skipEntries);
+      const { skipEntries } = owner;
+      await replayStore(this.#store, machine, this.#environment, { notes, skipEntries });
     }
     return machine;
   }

@@ -133,6 +133,8 @@ export class Search {
     // an offer in flight is kept, and one that times out is polled again at once.
     this.neighbors.forgetSilent(nowMs);
     const leader = this.leader === undefined ? undefined : this.neighbors.get(this.leader);
+    // An old membership may name the address that this replica has now.
+    this.leader = leader?.address;
     if (leader !== undefined) {
       this.#ask(leader);
     } else if (nowMs - this.#ledAtMs < MEMBERS_FIRST_MS) {
@@ -164,7 +166,7 @@ export class Search {
   }
 
   get #isLocal(): boolean {
-    return this.#settings.fixedList?.expected !== undefined;
+    return this.#settings.fixedList?.isLocal === true;
   }
 
   #askEach(isWanted: (neighbor: Neighbor) => boolean, pauseMs: number): void {
@@ -179,7 +181,7 @@ export class Search {
       .toSorted((a, b) => isMember(b) - isMember(a) || waitedMs(b) - waitedMs(a));
     let dials = all.filter((one) => isDialing(one, nowMs)).length;
     for (const neighbor of due) {
-      const isCheap = this.#isLocal || responseOf(neighbor) || neighbor.closedSinceMs !== undefined;
+      const isCheap = this.#isLocal || responseOf(neighbor) || isVacant(neighbor);
       if (isCheap || ++dials <= MAX_DIALS) this.#ask(neighbor);
     }
   }

@@ -11,10 +11,6 @@ const DISCOVERY_TIMEOUT_MS = 10_000;
  * an address.
  */
 const LISTED_MS = 15_000;
-/** An address counts as gone once discovery has worked for this long without listing it. */
-const GONE_MS = 30_000;
-/** A longer gap between a result and the next successful call interrupts that time. */
-const MAX_GAP_MS = 5_000;
 
 /** The addresses that discovery has listed lately, or why its last call has no result. */
 export type Discovered = readonly string[] | { readonly reason: string };
@@ -28,8 +24,7 @@ export class Listing {
   /** When each address was last listed: the start of that call. */
   readonly #listedAt = new Map<string, number>();
   #calledAtMs = -Infinity;
-  /** The times of the first and the last result in the current series without a gap. */
-  #series = { fromMs: -Infinity, toMs: -Infinity };
+  /** When the call with the newest result began. */
   #resultAtMs = -Infinity;
   /** The sequence number of the pending call of `discover`; 0 for none. */
   #awaited = 0;
@@ -43,18 +38,12 @@ export class Listing {
   /** Whether discovery has listed the address lately, and not only before `sinceMs`. */
   has(address: string, sinceMs: number = -Infinity): boolean {
     const atMs = this.#listedAt.get(address);
-    return atMs !== undefined && atMs >= Math.max(sinceMs, this.#series.toMs - LISTED_MS);
+    return atMs !== undefined && atMs >= Math.max(sinceMs, this.#resultAtMs - LISTED_MS);
   }
 
   /** Whether the newest result lists the address, and its call began after `sinceMs`. */
   hasNewly(address: string, sinceMs: number): boolean {
-    const { toMs } = this.#series;
-    return toMs > sinceMs && this.has(address, toMs);
-  }
-
-  isGone(address: string): boolean {
-    const { fromMs, toMs } = this.#series;
-    return toMs - Math.max(fromMs, this.#listedAt.get(address) ?? -Infinity) >= GONE_MS;
+    return this.#resultAtMs > sinceMs && this.has(address, this.#resultAtMs);
   }
 
   /** Calls discovery, unless the last call began less than `everyMs` ago. */
@@ -77,15 +66,11 @@ export class Listing {
   }
 
   #record(addresses: readonly string[], atMs: number): string[] {
-    const { fromMs } = this.#series;
-    // A working discovery lists at least this replica.
-    const goesOn = addresses.length > 0 && atMs - this.#resultAtMs <= MAX_GAP_MS;
-    this.#resultAtMs = this.#host.environment.now();
-    this.#series = { fromMs: goesOn ? fromMs : atMs, toMs: atMs };
+    this.#resultAtMs = atMs;
     for (const address of addresses) this.#listedAt.set(address, atMs);
     for (const [address, listedAtMs] of this.#listedAt) {
-      if (atMs - listedAtMs > GONE_MS) this.#listedAt.delete(address);
+      if (atMs - listedAtMs > LISTED_MS) this.#listedAt.delete(address);
     }
-    return [...this.#listedAt.keys()].filter((address) => this.has(address));
+    return [...this.#listedAt.keys()];
   }
 }

@@ -3,8 +3,6 @@ import type { KnownAddress, OfferResponse, OfferResult } from '../transport/inde
 
 /** How long a silent address is kept after discovery drops it, since it may belong to a member. */
 const FORGET_MS = 30_000;
-/** A process may have come and gone between two offers that are further apart. */
-const MAX_GAP_MS = 5_000;
 const MAX_ADDRESSES = 2_000;
 
 export interface Neighbor {
@@ -20,11 +18,6 @@ export interface Neighbor {
   askedAtMs: number;
   /** When the address last sent an offer. */
   calledAtMs?: number;
-  /**
-   * Since when every offer has found the port closed, or a replica without data. One that crashes
-   * at each start would otherwise hold the others up for ever.
-   */
-  closedSinceMs?: number | undefined;
   /** An offer to this address is in flight. */
   isAsked: boolean;
 }
@@ -41,26 +34,9 @@ export function isVacant({ result, resultAtMs, calledAtMs = -Infinity }: Neighbo
 
 /** Records the result of the offer that was sent at `askedAtMs`. */
 export function recordResult(neighbor: Neighbor, result: OfferResult): void {
-  const { askedAtMs, resultAtMs } = neighbor;
-  const wasEmpty = isVacant(neighbor) || isWithoutData(neighbor.result);
-  const goesOn = wasEmpty && askedAtMs - resultAtMs <= MAX_GAP_MS;
-  const sinceMs = goesOn ? neighbor.closedSinceMs : undefined;
-  const isClosed = 'reason' in result && result.isVacant === true && !result.isRejected;
   neighbor.isAsked = false;
   neighbor.result = result;
-  neighbor.resultAtMs = askedAtMs;
-  if (isClosed) neighbor.closedSinceMs = sinceMs ?? askedAtMs;
-  else neighbor.closedSinceMs = isWithoutData(result) ? sinceMs : undefined;
-}
-
-function isWithoutData(result: OfferResult | undefined): boolean {
-  return result !== undefined && 'id' in result && !result.node && result.leader === undefined;
-}
-
-/** Whether the port is closed, and no replica with data has listened there for this long. */
-export function isClosedFor(neighbor: Neighbor, ms: number): boolean {
-  const { resultAtMs, closedSinceMs = Infinity } = neighbor;
-  return isVacant(neighbor) && resultAtMs - closedSinceMs >= ms;
+  neighbor.resultAtMs = neighbor.askedAtMs;
 }
 
 export class Neighbors {

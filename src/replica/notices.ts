@@ -1,18 +1,25 @@
 /** A replica's rate-limited log lines about lasting conditions. */
 import type { Environment, LogLevel } from '../node/index.ts';
+import type { Addressee } from './commands.ts';
+import { needsPerson, waitsFor, type Readiness } from './readiness.ts';
 
 export const NO_FINAL_BACKUP: string =
-  'all replicas stop, but no final backup was saved in time: the writes since the last backup ' +
-  'are lost, unless their stores are on disks that stay. Check the storage of backups, close it ' +
+  'all replicas stop, but no final backup was saved in time: only their disks have the writes ' +
+  'since the last backup. Check the storage of backups, close it ' +
   'only in `afterShutdown`, or raise handOver';
 /** Anonymous callers see these, so only the log names the storage, its errors and its owner. */
-export const WAITS_FOR_BACKUPS =
+const WAITS_FOR_BACKUPS =
   'the backups cannot be read yet, or another cluster has them: see the log';
+export const NEEDS_REVERT: string =
+  'the newest backup may lack acknowledged writes. Start the last cluster on its disks. If those ' +
+  'are lost for good, give these writes up with `holdfast snapshot revert "$HOLDFAST_BACKUPS"`';
 export const OTHER_OWNER = 'the storage of backups belongs to another cluster: see the log';
 const KEEPS_TRYING = 'This replica keeps trying; see docs/operators/runbooks/lost-replicas.md';
 
 /** How long a replica is not ready before it logs a warning. An ordinary start takes less. */
 const WARN_AFTER_MS = 8_000;
+/** A first deploy is the one wait for a person that is expected, so it is reported sooner. */
+const INIT_AFTER_MS = 1_000;
 const HAND_OVER_WARN_MS = 3_000;
 const WAITS_AGAIN_MS = 30_000;
 const FEW_COPIES_MS = 60_000;
@@ -24,15 +31,51 @@ const SEEN_MS = 25_000;
 
 export class Notices {
   readonly #environment: Environment;
+  readonly #own: Addressee;
   /** When each kind of line was last logged. */
   readonly #loggedAt = new Map<string, number>();
+  /** The waits for a person that have been logged since the replica last served. */
+  readonly #advised = new Set<Readiness['type']>();
   #other = { text: '', atMs: -Infinity };
   /** Since when the exit waits for the hand-over alone, and no longer for the program's drain. */
   #waitsSinceMs: number | undefined;
   #fewCopies: { readonly sinceMs: number; readonly seenAtMs: number } | undefined;
 
-  constructor(environment: Environment) {
+  /** The present wait for a person. */
+  #stuck: { readonly wait: Readiness; readonly sinceMs: number } | undefined;
+  #stuckAtMs = -Infinity;
+
+  constructor(environment: Environment, own: Addressee) {
     this.#environment = environment;
+    this.#own = own;
+  }
+
+  /** Returns the sentence for probes and `status`. */
+  describe(wait: Readiness): string {
+    if (wait.type === 'backups') return WAITS_FOR_BACKUPS;
+    return wait.type === 'needs-revert' ? NEEDS_REVERT : waitsFor(wait, this.#own);
+  }
+
+  /** Says what a person must do; '' unless the replica has waited for one for a while. */
+  get advice(): string {
+    if (this.#stuck === undefined) return '';
+    const { wait, sinceMs } = this.#stuck;
+    const afterMs = wait.type === 'needs-init' ? INIT_AFTER_MS : WARN_AFTER_MS;
+    return this.#environment.now() - sinceMs < afterMs ? '' : this.describe(wait);
+  }
+
+  /** Call it regularly, with what keeps the replica from serving. It logs each advice once. */
+  advise(wait: Readiness | undefined): void {
+    const last = this.#stuck;
+    const isSame = last !== undefined && last.wait.type === wait?.type;
+    const sinceMs = isSame ? last.sinceMs : this.#environment.now();
+    this.#stuck = wait && needsPerson(wait) ? { wait, sinceMs } : undefined;
+    if (this.#stuck !== undefined) this.#stuckAtMs = this.#environment.now();
+    if (wait === undefined) this.#advised.clear();
+    else if (this.advice !== '' && !this.#advised.has(wait.type)) {
+      this.#advised.add(wait.type);
+      this.#environment.log('warn', `this replica waits: ${waitsFor(wait, this.#own)}`);
+    }
   }
 
   /** Describes another cluster that was seen recently; '' if there is none. See `ReplicaStatus`. */
@@ -53,17 +96,24 @@ export class Notices {
     this.#log('other', REPEAT_MS, 'error', `${text}: ${harm}. ${remedy}`);
   }
 
-  waits(reason: string, forMs: number): void {
-    if (forMs < WARN_AFTER_MS) return;
+  waits(wait: Readiness, forMs: number): void {
+    if (!this.#isOverdue(forMs)) return;
+    const reason = waitsFor(wait, this.#own);
     const line = `not ready after ${seconds(forMs)}: ${reason}. ${KEEPS_TRYING}`;
     this.#log('waits', WAITS_AGAIN_MS, 'warn', line);
   }
 
   /** Reports that a replica which is ready has had no leader for this long. */
-  lacksLeader(reason: string, forMs: number): void {
-    if (forMs < WARN_AFTER_MS) return;
+  lacksLeader(wait: Readiness, forMs: number): void {
+    if (!this.#isOverdue(forMs)) return;
+    const reason = waitsFor(wait, this.#own);
     const line = `calls have failed for ${seconds(forMs)}: ${reason}. ${KEEPS_TRYING}`;
     this.#log('lacksLeader', WAITS_AGAIN_MS, 'warn', line);
+  }
+
+  /** The time in which the replica has waited for a person does not count. */
+  #isOverdue(forMs: number): boolean {
+    return Math.min(forMs, this.#environment.now() - this.#stuckAtMs) >= WARN_AFTER_MS;
   }
 
   /** A leader calls this regularly, with the result of `lackOfCopies`. */

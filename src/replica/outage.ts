@@ -1,8 +1,8 @@
 /**
  * What the responses of a cluster's replicas show while the asker has no leader. A replica that
- * waits, a survivor that recovers, and the command `recover` all use these functions.
+ * waits and the command `recover` both use these functions.
  */
-import type { OfferResponse, Stance, Voter } from '../transport/index.ts';
+import type { OfferResponse, Voter } from '../transport/index.ts';
 import type { Outage } from './readiness.ts';
 
 /** Why a cluster must not be recovered now, and the replica that shows it. */
@@ -63,26 +63,8 @@ export function outageOf(survivors: readonly OfferResponse[], clusterId?: string
   const voters = survivors.find(({ node }) => node?.electorates)?.node?.electorates?.flat() ?? [];
   const missing = voters.filter((voter) => !survivors.some((one) => isVoter(one, voter)));
   const names = new Set(missing.map(({ id, address }) => `${id} at ${address}`));
-  // One that abstains goes on once it can.
-  const isAutomatic = chosenAmong(survivors, ['recovers', 'abstains']) !== undefined;
-  return { type: 'lost-majority', missing: [...names], isAutomatic };
-}
-
-/**
- * Returns the survivor that goes on by itself; undefined if that takes a person. No replica
- * replaces the data of another whose options forbid it, or whose release knows no such rule.
- * @param survivors as `survivorsOf` returns them
- */
-export function chosenAmong(
-  survivors: readonly OfferResponse[],
-  willing: readonly (Stance | undefined)[] = ['recovers'],
-): OfferResponse | undefined {
-  const complete = survivors.find(({ stance }) => stance === 'continues');
-  const isVetoed = survivors.some(({ node, stance = 'manual' }) => node && stance === 'manual');
-  // A spare does not act for a member that abstains, since all data would be lost.
-  const members = survivors.filter(({ node }) => node !== undefined);
-  const candidates = isVetoed ? [] : members.length > 0 ? members : survivors;
-  return complete ?? candidates.find(({ stance }) => willing.includes(stance));
+  const addresses = survivors.map(({ address }) => address);
+  return { type: 'lost-majority', missing: [...names], survivors: addresses };
 }
 
 /** Whether enough of its voters run to elect this replica, by Raft's rules. */
@@ -94,7 +76,7 @@ function canBeElected(candidate: OfferResponse, survivors: readonly OfferRespons
   return isVoting && electorates.every((set) => 2 * set.filter(grants).length > set.length);
 }
 
-/** A replica that has lost its store has lost its vote. Older releases do not name theirs. */
+/** A replica that has lost its store has lost its vote. */
 function isVoter({ id, node }: OfferResponse, voter: Voter): boolean {
   return id === voter.id && node !== undefined && (node.storeId ?? voter.storeId) === voter.storeId;
 }

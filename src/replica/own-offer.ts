@@ -1,10 +1,19 @@
-/** What a replica announces of itself. */
+/** What a replica announces of itself, and how often. */
 import { handOverLateMs } from '../base/index.ts';
 import type { Offer } from '../transport/index.ts';
 import type { Closing } from './closing.ts';
 import type { ReplicaSettings } from './contract.ts';
 import type { NodeSlot } from './node-slot.ts';
 import type { HandOver, Phase } from './phase.ts';
+
+/**
+ * The interval between a replica's offers to the leader. `QUICK_OFFER_MS` applies instead while
+ * the replica is not ready, is leaving or knows no leader, and while a change of roles is pending.
+ */
+export const OFFER_MS = 500;
+export const QUICK_OFFER_MS = 100;
+/** The interval while its node is an idle follower. The leader knows from Raft that it is alive. */
+export const IDLE_OFFER_MS = 2_000;
 
 interface OwnState {
   readonly clusterId: string;

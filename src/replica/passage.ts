@@ -3,19 +3,29 @@ import { HoldfastError, replaces, unreachable } from '../base/index.ts';
 import type { Environment } from '../node/index.ts';
 import type { OfferResponse, Placement } from '../transport/index.ts';
 import type { Affiliation } from './affiliation.ts';
-import { isListed, SETTLE_MS, slackMsOf, type BootstrapView } from './bootstrap-rule.ts';
+import { isListed, SETTLE_MS, type BootstrapView } from './bootstrap-rule.ts';
 import type { ReplicaBackups, ReplicaSettings } from './contract.ts';
-import { WITHOUT_PEERS, type GateView, type Verdict, type Yield } from './gate-view.ts';
+import {
+  WITHOUT_PEERS,
+  type GateView,
+  type GateWait,
+  type Verdict,
+  type Yield,
+} from './gate-view.ts';
 import type { Search } from './leader-search.ts';
 import type { NodeSlot } from './node-slot.ts';
+import { NEEDS_REVERT } from './notices.ts';
 import { isOpeningStore } from './outage.ts';
 import { logOf, peersOf } from './peer-view.ts';
 import type { Wait } from './readiness.ts';
 
 /** An ordinary election is over sooner, and so costs no request to the storage. */
 const ELECTION_MS = 1_000;
-/** A cluster that has had no leader for this long may have been taken for dead. */
-const DOUBT_MS = 15_000;
+/**
+ * The others may have saved a final backup once a replica has had no leader for this long. It is
+ * below the time for which `Closing` waits for a silent replica.
+ */
+const DOUBT_MS = 6_000;
 const SEALED = 'the leader checks that no later cluster has the backups';
 
 export interface PassageParts {
@@ -36,16 +46,19 @@ export interface Findings {
   /** What this replica responds to the others. */
   readonly own: OfferResponse;
   readonly wait: Wait;
-  readonly isDue: boolean;
-  readonly isAble: boolean;
-  readonly isHalf: boolean;
+  /** See `Peers`. */
+  readonly agree: boolean;
+  /** See `Peers`. */
+  readonly defers: boolean;
+  /** Whether `holdfast init` has asked this replica, and no other. */
+  readonly isInitiator: boolean;
 }
 
-/** A wait for a verdict. `reason` is empty while it is about the peers. */
+/** A wait for a verdict. */
 interface Asking {
   readonly ended: AbortController;
   view: GateView;
-  reason: string;
+  wait: GateWait | undefined;
 }
 
 export class Passage {
@@ -57,14 +70,13 @@ export class Passage {
   #unsettledAtMs: number;
 
   constructor(parts: PassageParts) {
-    const { settings, environment, backups, cluster, addresses } = parts;
+    const { settings, environment, backups, addresses } = parts;
     this.#parts = parts;
     this.#unsettledAtMs = environment.now();
     backups.guard({
       name: settings.id,
       addresses,
-      isEphemeral: settings.isEphemeral === true,
-      mayRecover: () => cluster.mayRecover,
+      isEphemeral: false,
       dismissed: (verdict) => this.#carryOut(verdict),
     });
     backups.admit(false);
@@ -96,48 +108,52 @@ export class Passage {
   /** Keeps all replicas from becoming ready, and from serving, while this leader is sealed. */
   limit(placement: Placement): Placement {
     if (this.#parts.backups.isAdmitted) return placement;
-    return { closing: 'sealed', ...placement, waitsFor: placement.waitsFor || SEALED };
+    const sealed = this.#parts.backups.needsRevert ? NEEDS_REVERT : SEALED;
+    return { closing: 'sealed', ...placement, waitsFor: placement.waitsFor || sealed };
+  }
+
+  /** The wait of a leader that only a person can unseal. */
+  get leaderWait(): Wait | undefined {
+    const { needsRevert } = this.#parts.backups;
+    return needsRevert ? { type: 'needs-revert', reason: NEEDS_REVERT } : undefined;
   }
 
   /** Asks whether the node may start on its store. `wait` is the result of the survey. */
   beforeResuming(wait: Wait | undefined): Wait {
-    const { settings, slot, cluster } = this.#parts;
+    const { settings, slot } = this.#parts;
     const found = wait?.type === 'surveying' ? 'unknown' : 'other';
     const peers = { ...WITHOUT_PEERS.peers, running: wait ? found : 'none' } as const;
-    const { mayRecover } = cluster;
     const log = settings.storedLog;
-    if (!slot.isChanging) this.#ask({ ...WITHOUT_PEERS, node: 'closed', log, mayRecover, peers });
+    if (!slot.isChanging) this.#ask({ ...WITHOUT_PEERS, node: 'closed', log, peers });
     return wait ?? { type: 'surveying' };
   }
 
-  /** Asks whether to begin, or to go on alone. Returns what the replica waits for. */
+  /** Asks whether to begin, or to yield. Returns what the replica waits for. */
   withoutLeader(findings: Findings): Wait {
     const { own, wait } = findings;
     const isBusy = isOpeningStore(own) || (own.hasCluster && own.clusterId === '');
     const isEarly = this.#parts.environment.now() - this.#ledAtMs < ELECTION_MS;
     if (isBusy || isEarly || this.#parts.slot.isChanging) this.withdraw();
     else this.#ask(this.#viewOf(findings));
-    const reason = this.#asking?.reason;
-    return reason ? { type: 'backups', reason } : wait;
+    const { text = '', needs } = this.#asking?.wait ?? {};
+    if (text !== '') return { type: needs === 'revert' ? 'needs-revert' : 'backups', reason: text };
+    return wait.type === 'needs-init' && needs !== 'init' ? { type: 'searching' } : wait;
   }
 
-  #viewOf({ view, own, isDue, isAble, isHalf }: Findings): GateView {
-    const { settings, search, cluster } = this.#parts;
+  #viewOf({ view, own, agree, defers, isInitiator }: Findings): GateView {
+    const { settings, search } = this.#parts;
+    const { nowMs, slackMs = 0 } = view;
     const peers = peersOf(view, own);
-    if (peers.running !== 'none' || !search.listing.hasTried) this.#unsettledAtMs = view.nowMs;
-    const settleMs = SETTLE_MS + slackMsOf(settings.electionTimeoutMs);
-    const isSettled = isDue || view.nowMs - this.#unsettledAtMs >= settleMs;
+    if (peers.running !== 'none' || !search.listing.hasTried) this.#unsettledAtMs = nowMs;
+    const isSettled = agree || nowMs - this.#unsettledAtMs >= SETTLE_MS + slackMs;
     const running = peers.running === 'none' && !isSettled ? 'unknown' : peers.running;
     this.#wasListed ||= isListed(view);
     return {
       node: own.hasCluster ? 'leaderless' : 'none',
       log: own.hasCluster ? logOf(own) : undefined,
-      isHalf,
-      isEligible: isAble && (this.#wasListed || settings.isAdvertised === true),
-      mayCreate: cluster.mayCreate,
-      mayRecover: cluster.mayRecover,
-      returnMs: view.vacantAfterMs,
-      peers: { ...peers, running, agree: isDue },
+      isEligible: this.#wasListed || settings.isAdvertised === true || isInitiator,
+      consent: isInitiator ? 'init' : undefined,
+      peers: { ...peers, running, agree, defers },
     };
   }
 
@@ -153,10 +169,10 @@ export class Passage {
       this.#asking.view = view;
       return;
     }
-    const asking: Asking = { ended: new AbortController(), view, reason: '' };
+    const asking: Asking = { ended: new AbortController(), view, wait: undefined };
     const { signal } = asking.ended;
     this.#asking = asking;
-    const waits = (reason: string): void => void (asking.reason = reason);
+    const waits = (wait: GateWait): void => void (asking.wait = wait);
     backups
       .pass(() => asking.view, waits, signal)
       .then((verdict) => signal.aborted || this.#carryOut(verdict))
@@ -170,10 +186,7 @@ export class Passage {
       case 'resume':
         return cluster.resume();
       case 'begin':
-        if (cluster.hasCluster) return cluster.recover('a majority of the voters is gone');
         return slot.start({ type: 'bootstrap' });
-      case 'continue':
-        return cluster.continueAlone(verdict.term);
       case 'yield':
         return this.#yield(verdict);
       case 'fail':
@@ -189,7 +202,8 @@ export class Passage {
     const own = cluster.knownId;
     slot.giveUp(verdict, () => {
       cluster.rebind(isReady() ? successor : '');
-      if (!isReady() || successor === own || replaces(successor, own)) return;
+      const canFollow = successor === '' || successor === own || replaces(successor, own);
+      if (!isReady() || canFollow) return;
       const text = "this program's client cannot follow the cluster that has the backups now";
       fail(new HoldfastError('wrong-cluster', `${text}: start the process again`));
     });

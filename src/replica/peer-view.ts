@@ -1,7 +1,7 @@
-/** Sums up for the gate what the other replicas have responded. */
+/** Sums up what the other replicas have responded to one without a leader. */
 import { replaces } from '../base/index.ts';
 import type { OfferResponse } from '../transport/index.ts';
-import { silence, type BootstrapView } from './bootstrap-rule.ts';
+import type { BootstrapView } from './bootstrap-rule.ts';
 import type { LogPosition, Peers } from './gate-view.ts';
 import { responseOf } from './neighbors.ts';
 import { outageOf, survivorsOf } from './outage.ts';
@@ -11,28 +11,30 @@ export function logOf({ clusterId, node }: OfferResponse): LogPosition {
   return { clusterId, term: node?.lastTerm ?? Infinity, index: node?.lastIndex ?? 0 };
 }
 
-/** @param own what this replica responds to the others */
-export function peersOf(view: BootstrapView, own: OfferResponse): Omit<Peers, 'agree'> {
+/**
+ * Returns the replicas that have a cluster and concern this one, as `survivorsOf` does.
+ * @param own what this replica responds to the others
+ */
+export function survivorsAround(view: BootstrapView, own: OfferResponse): OfferResponse[] {
   const others = view.neighbors
     .flatMap((one) => responseOf(one) ?? [])
     .filter((one) => one.startId !== own.startId && isRelated(one, own, view));
-  const ranked = survivorsOf([own, ...others]);
-  const ahead = own.node === undefined ? ranked : ranked.slice(0, ranked.indexOf(own));
-  const survivors = survivorsOf(others).map((one) => ({
-    log: logOf(one),
-    // Only a replica with data acts for one that abstains.
-    isAhead: ahead.includes(one) && (one.stance !== 'abstains' || own.node === undefined),
-    isManual: (one.stance ?? 'manual') === 'manual',
-  }));
-  return { running: runningAmong(ranked, own), survivors, missing: missingIn(view) };
+  return survivorsOf([own, ...others]);
+}
+
+export function peersOf(view: BootstrapView, own: OfferResponse): Omit<Peers, 'agree'> {
+  const ranked = survivorsAround(view, own);
+  const survivors = ranked.filter((one) => one !== own).map(logOf);
+  return { running: runningAmong(ranked, own), survivors };
 }
 
 /**
- * The replicas of a cluster that this one has replaced are about to yield. Those of a cluster that
- * is not listed have only taken over an address.
+ * The replicas of a cluster that this one has replaced are about to yield. Those of an unrelated
+ * cluster that is not listed have only taken over an address.
  */
 function isRelated({ clusterId }: OfferResponse, own: OfferResponse, view: BootstrapView): boolean {
   if (clusterId === '' || clusterId === own.clusterId) return true;
+  if (replaces(clusterId, own.clusterId)) return true;
   return !replaces(own.clusterId, clusterId) && view.listsCluster?.(clusterId) !== false;
 }
 
@@ -42,13 +44,4 @@ function runningAmong(ranked: readonly OfferResponse[], own: OfferResponse): Pee
   });
   if (running.length === 0) return 'none';
   return running.includes(own.clusterId) ? 'own' : 'other';
-}
-
-function missingIn(view: BootstrapView): Peers['missing'] {
-  const { discovered } = view;
-  if ('reason' in discovered) return 'silent';
-  const neighbors = view.neighbors.filter(({ address }) => discovered.includes(address));
-  const gap = silence({ ...view, neighbors });
-  if (gap?.type !== 'silent') return undefined;
-  return gap.neighbors.every((one) => one.isVacant && !one.isRejected) ? 'closed' : 'silent';
 }

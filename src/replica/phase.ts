@@ -67,7 +67,7 @@ export interface ClusterFacts {
 export function dutyOf(phase: Phase, { isOver, isSurveying }: ClusterFacts): Duty {
   if (phase.type === 'leaving') return { type: 'leave', handOver: phase.handOver };
   // The next cluster may begin, so this one must serve no reads to a program that drains.
-  if (isOver) return { type: 'closeNode' };
+  if (isOver && phase.type === 'draining') return { type: 'closeNode' };
   if (phase.type === 'waiting') return { type: 'wait' };
   if (phase.type === 'ready' && !isSurveying) return { type: 'rememberCluster' };
   return { type: 'none' };

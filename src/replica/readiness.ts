@@ -1,31 +1,33 @@
 /** Whether a replica is ready, or else what it waits for. */
-import { unreachable } from '../base/index.ts';
+import { describeFewVoters, unreachable } from '../base/index.ts';
 import type { OfferFailure } from '../transport/index.ts';
+import { commandFor, type Addressee } from './commands.ts';
 
 /** Why a replica does not join the cluster that its neighbors have. */
 export type ClusterProblem = 'unlisted' | 'several' | 'rejects';
 
 export type Wait =
-  | { readonly type: 'searching' | 'surveying' | 'bootstrapping' | 'recording' | 'may-not-create' }
-  | { readonly type: 'abstains' }
+  | { readonly type: 'searching' | 'surveying' | 'bootstrapping' | 'recording' }
   /** The leader and the backups give their reasons as sentences. */
-  | { readonly type: 'placing' | 'backups' | 'discovery-fails'; readonly reason: string }
+  | { readonly type: 'placing' | 'backups' | 'needs-revert'; readonly reason: string }
+  /** `closed` has the listed addresses at which no process listens. */
+  | { readonly type: 'needs-init'; readonly closed: readonly string[]; readonly isListed: boolean }
+  | { readonly type: 'needs-voters'; readonly wanted: number }
   | { readonly type: 'leaderless'; readonly clusterId: string; readonly outage: Outage }
-  | { readonly type: 'restored' | 'outlived' | 'copy'; readonly address: string }
-  | { readonly type: 'unlisted' | 'yields'; readonly address: string }
-  | { readonly type: 'same-address'; readonly id: string; readonly address: string }
-  | { readonly type: 'too-few'; readonly running: number; readonly expected: number }
-  | {
-      readonly type: 'silent';
-      readonly neighbors: readonly Silent[];
-      readonly vacantAfterMs: number;
-    }
+  | { readonly type: 'restored' | 'copy'; readonly address: string }
+  | Exclude<Doubt, { type: 'unlisted' }>
   | ClusterExists;
+
+/** Why a replica may run that this one has not asked. */
+export type Doubt =
+  | { readonly type: 'discovery-fails'; readonly reason: string }
+  | { readonly type: 'silent'; readonly neighbors: readonly Silent[] }
+  | { readonly type: 'unlisted' };
 
 /** Why a replica has no leader, although its cluster exists. */
 export type Outage =
   | {
-      readonly type: 'led' | 'starting' | 'other-cluster' | 'electing' | 'recovers';
+      readonly type: 'led' | 'starting' | 'other-cluster' | 'electing';
       readonly address: string;
     }
   | LostMajority;
@@ -38,18 +40,14 @@ interface LostMajority {
   readonly type: 'lost-majority';
   /** The voters that do not respond; empty if no survivor names them. */
   readonly missing: readonly string[];
-  /** Whether a survivor goes on by itself once they are gone for good. */
-  readonly isAutomatic: boolean;
-  /** What that survivor still waits for, if it is this replica. */
-  readonly gap?: Wait | undefined;
+  /** The addresses of the cluster's replicas that respond. */
+  readonly survivors: readonly string[];
 }
 
 interface ClusterExists {
   readonly type: 'cluster-exists';
   readonly problem: ClusterProblem | Outage;
   readonly members: readonly string[];
-  /** This replica's own address. */
-  readonly address: string;
 }
 
 export type Readiness = Wait | { readonly type: 'ready'; readonly atMs: number };
@@ -59,16 +57,19 @@ const RUNBOOK = 'docs/operators/runbooks/lost-replicas.md';
 const MUST_LIST =
   'It must list replicas that are not ready, too: in Kubernetes, use a headless service with ' +
   'publishNotReadyAddresses';
-const WITH_BACKUPS = 'A replica with `advertise` begins from its backups without being listed';
-const IF_LOST =
-  'If its majority is lost for good, run `holdfast recover`: see "A majority of replicas is ' +
-  `lost" in ${RUNBOOK}`;
 const NO_ROLLING_CHANGE =
   'roll it back, and leave the old replicas running, since they hold the data. The way through ' +
   `is a backup and the option \`restore\`: see "Change the name, or turn on TLS" in ${RUNBOOK}`;
 
+/** Whether only a person can end the wait, unless missing replicas return. */
+export function needsPerson(wait: Readiness): boolean {
+  if (wait.type === 'leaderless') return wait.outage.type === 'lost-majority';
+  if (wait.type !== 'cluster-exists') return wait.type.startsWith('needs-');
+  return typeof wait.problem === 'object' && wait.problem.type === 'lost-majority';
+}
+
 /** Returns the sentence for logs, probes and `status`. It is empty only for a ready replica. */
-export function waitsFor(wait: Readiness): string {
+export function waitsFor(wait: Readiness, own: Addressee): string {
   switch (wait.type) {
     case 'ready':
       return '';
@@ -80,11 +81,11 @@ export function waitsFor(wait: Readiness): string {
       return 'it is about to bootstrap a cluster';
     case 'recording':
       return 'it is recording its cluster in its store';
-    case 'may-not-create':
-      return (
-        'no cluster was found, and the option `create` does not allow a new one: for a first ' +
-        `deploy, set it to a date in the near future. If a cluster existed, see ${RUNBOOK}`
-      );
+    case 'needs-init':
+      return describeInit(wait, own);
+    case 'needs-voters':
+      return describeFewVoters(wait.wanted);
+    case 'needs-revert':
     case 'backups':
     case 'placing':
       return wait.reason;
@@ -94,46 +95,44 @@ export function waitsFor(wait: Readiness): string {
       return describeOutage(
         wait.outage,
         `no leader of its cluster ${wait.clusterId}`.trim() + ' responds',
+        own,
       );
-    case 'abstains':
-      return 'it was unable to start a cluster, and waits to see whether another replica has';
     case 'restored':
       return (
         `${wait.address} belongs to a restored cluster, which may have replaced this replica's ` +
         'cluster'
-      );
-    case 'outlived':
-      return (
-        `${wait.address} belongs to another cluster, which may have begun while this replica was ` +
-        'down. If so, back this store up if you need its data, and then delete it'
       );
     case 'copy':
       return (
         `${wait.address} runs on a copy of this replica's store: stop the replica at that ` +
         'address'
       );
-    case 'unlisted':
-      return `discovery does not list ${wait.address}. ${MUST_LIST}. ${WITH_BACKUPS}`;
-    case 'yields':
-      return `${wait.address} is expected to bootstrap the cluster`;
-    case 'same-address':
-      return `${wait.id} has this replica's address ${wait.address}, too: give each its own`;
-    case 'too-few':
-      return `${wait.running} of the ${wait.expected} expected replicas are running`;
     case 'silent':
-      return describeSilence(wait.neighbors, wait.vacantAfterMs);
+      return describeSilence(wait.neighbors);
     case 'cluster-exists':
-      return describeCluster(wait);
+      return describeCluster(wait, own);
     default:
       return unreachable(wait);
   }
 }
 
-function describeCluster({ problem, members, address }: ClusterExists): string {
+function describeInit(wait: Extract<Wait, { type: 'needs-init' }>, own: Addressee): string {
+  const { closed, isListed } = wait;
+  const ports = closed.length === 0 ? '' : `, and no replica listens at ${named(closed)}`;
+  const unlisted = isListed ? '' : `, and discovery does not list ${own.address}`;
+  const command = commandFor('init', isListed ? own : { ...own, discover: undefined });
+  return (
+    `no cluster was found${ports}${unlisted}. If this is the first deploy, run ${command}. If a ` +
+    `cluster existed, start its replicas on their disks, or see ${RUNBOOK}`
+  );
+}
+
+function describeCluster({ problem, members }: ClusterExists, own: Addressee): string {
+  const { address } = own;
   const at = named(members);
   const exists = `a cluster exists at ${at}, but`;
   if (typeof problem === 'object')
-    return `${exists} ${describeOutage(problem, 'no leader of it responds')}`;
+    return `${exists} ${describeOutage(problem, 'no leader of it responds', own)}`;
   const foreign = 'If a cluster belongs to another service, give each service its own clusterName';
   return {
     unlisted: `${exists} discovery lists none of its replicas: check \`discover\`. ${foreign}`,
@@ -142,7 +141,7 @@ function describeCluster({ problem, members, address }: ClusterExists): string {
   }[problem];
 }
 
-function describeOutage(outage: Outage, none: string): string {
+function describeOutage(outage: Outage, none: string, own: Addressee): string {
   switch (outage.type) {
     case 'led':
       return (
@@ -155,27 +154,23 @@ function describeOutage(outage: Outage, none: string): string {
       return `${none}, and ${outage.address} belongs to another cluster`;
     case 'electing':
       return `${none} yet: a majority of the voters is running, and can elect ${outage.address}`;
-    case 'recovers':
-      return `${none}: the majority is lost, and ${outage.address} is about to recover it`;
     case 'lost-majority':
-      return `${none}: ${describeLoss(outage)}`;
+      return `${none}: ${describeLoss(outage, own)}`;
     default:
       return unreachable(outage);
   }
 }
 
-function describeLoss({ missing, isAutomatic, gap }: LostMajority): string {
+function describeLoss({ missing, survivors }: LostMajority, own: Addressee): string {
   const waits = missing.length === 0 ? '' : `, and it waits for ${named(missing)}`;
-  const text = `a majority of the voters must run${waits}`;
-  if (!isAutomatic) return `${text}. ${IF_LOST}`;
-  const heals = `${text}. Once they are gone for good, a survivor recovers the cluster by itself`;
-  if (gap === undefined) return heals;
-  if (gap.type !== 'silent') return `${heals}, but ${waitsFor(gap)}`;
-  const closed = closedPorts(gap.neighbors, gap.vacantAfterMs);
-  return `${heals}. These must respond, or leave discovery: ${listOf(gap.neighbors)}${closed}`;
+  return (
+    `a majority of the voters must run${waits}. Start them on their disks. If those are lost ` +
+    `for good, run ${commandFor('recover', own, survivors)}. See "A majority of replicas is ` +
+    `lost" in ${RUNBOOK}`
+  );
 }
 
-function describeSilence(silent: readonly Silent[], vacantAfterMs: number): string {
+function describeSilence(silent: readonly Silent[]): string {
   const text = `a cluster may exist at ${listOf(silent)}`;
   const differs = (option: string): boolean => silent.some((one) => one.differsIn === option);
   if (differs('clusterName')) {
@@ -190,15 +185,7 @@ function describeSilence(silent: readonly Silent[], vacantAfterMs: number): stri
     const replace = 'To replace a secret, deploy OLD,NEW, then NEW,OLD, then NEW';
     return `${waits}. ${replace}. ${changes}, ${NO_ROLLING_CHANGE}`;
   }
-  const isEndless = vacantAfterMs === Infinity && silent.some(({ isVacant }) => isVacant);
-  return (
-    waits + (isEndless ? '. Discovery must list only replicas' : closedPorts(silent, vacantAfterMs))
-  );
-}
-
-function closedPorts(silent: readonly Silent[], vacantAfterMs: number): string {
-  if (vacantAfterMs === Infinity || !silent.some(({ isVacant }) => isVacant)) return '';
-  return `. A port that is closed for ${vacantAfterMs / 1_000} s counts as no replica`;
+  return waits;
 }
 
 function listOf(silent: readonly Silent[]): string {

@@ -10,32 +10,23 @@ import { Affiliation, supersededError } from './affiliation.ts';
 import { SETTLE_MS } from './bootstrap-rule.ts';
 import { Closing } from './closing.ts';
 import type { ReplicaHost, ReplicaSettings, StoreEdit } from './contract.ts';
-import { hasEnoughCopies, lackOfCopies } from './copies.ts';
+import { hasEnoughCopies, lackOfCopies, lackOfVoters } from './copies.ts';
 import { Initiative } from './initiative.ts';
 import { leaveDecision } from './leave-decision.ts';
 import { NodeSlot } from './node-slot.ts';
-import { NO_FINAL_BACKUP, Notices, OTHER_OWNER, WAITS_FOR_BACKUPS } from './notices.ts';
-import { ownOffer } from './own-offer.ts';
+import { NO_FINAL_BACKUP, Notices, OTHER_OWNER } from './notices.ts';
+import { IDLE_OFFER_MS, OFFER_MS, ownOffer, QUICK_OFFER_MS } from './own-offer.ts';
 import { Passage } from './passage.ts';
 import { dutyOf, FIRST_PHASE, nextPhase } from './phase.ts';
 import type { HandOver, Phase, ReplicaEvent } from './phase.ts';
-import { waitsFor, type Readiness, type Wait } from './readiness.ts';
+import type { Readiness, Wait } from './readiness.ts';
 import { Search } from './leader-search.ts';
 
-/**
- * The interval between this replica's offers to the leader. `QUICK_OFFER_MS` applies instead while
- * the replica is not ready, is leaving or knows no leader, and while a change of roles is pending.
- */
-const OFFER_MS = 500;
-const QUICK_OFFER_MS = 100;
-/** The interval while its node is an idle follower. The leader knows from Raft that it is alive. */
-const IDLE_OFFER_MS = 2_000;
 /**
  * A replica that is not ready, and got no data, gives up on its cluster after this long without a
  * response from the leader.
  */
 const FORGET_CLUSTER_MS = 30_000;
-const BY_OPERATOR = 'an operator has run `holdfast recover --abandon`';
 
 export class Replica {
   /**
@@ -74,7 +65,7 @@ export class Replica {
     this.#host = host;
     this.#startedAtMs = this.#placedAtMs = this.#leaderlessSinceMs = host.environment.now();
     this.#slot = new NodeSlot(host, (error) => this.fail(error));
-    this.#notices = new Notices(host.environment);
+    this.#notices = new Notices(host.environment, settings);
     this.#search = new Search(settings, host, {
       offer: () => this.#offer(),
       responded: (response) => this.#responded(response),
@@ -91,14 +82,13 @@ export class Replica {
         this.#end(supersededError(by, reason), true, { type: 'outdated', by });
       },
     });
-    const shared = { ...parts, cluster: this.#cluster };
     const hooks = {
       addresses: () => [...new Set([settings.address, ...this.#memberAddresses()])],
       isReady: () => this.#phase.readiness.type === 'ready',
       fail: (error: unknown) => this.fail(error),
     };
-    this.#passage = backups && new Passage({ ...shared, ...hooks, backups });
-    this.#initiative = new Initiative({ ...shared, backups, passage: this.#passage });
+    this.#passage = backups && new Passage({ ...parts, ...hooks, cluster: this.#cluster, backups });
+    this.#initiative = new Initiative({ ...parts, passage: this.#passage });
     this.ready = new Promise((resolve, reject) => {
       this.#settleReady = (error) => (error === undefined ? resolve() : reject(error));
     });
@@ -132,12 +122,11 @@ export class Replica {
     const membership = this.#slot.status()?.membership;
     const votes = [...(membership?.voters ?? []), ...(membership?.outgoing ?? [])];
     const asMember = votes.includes(id as NodeId) ? 'voter' : 'standby';
-    const { readiness } = this.#phase;
     const hasRival = Boolean(this.#host.backups?.status()?.otherCluster);
     return {
       role: this.#slot.raft === undefined ? 'spare' : asMember,
       zone,
-      waitsFor: readiness.type === 'backups' ? WAITS_FOR_BACKUPS : waitsFor(readiness),
+      waitsFor: this.#notices.describe(this.#phase.readiness),
       otherCluster: this.#notices.otherCluster || (hasRival ? OTHER_OWNER : ''),
       wantedVoters: this.#placement?.wantedVoters ?? voters,
       replicas,
@@ -145,22 +134,16 @@ export class Replica {
     };
   }
 
-  /** Responds to the offer of another replica, or of the command `recover`. */
+  /** Says what a person must do for this replica to serve; '' if nothing. */
+  get advice(): string {
+    return this.#notices.advice;
+  }
+
+  /** Responds to the offer of another replica, or of an operator's command. */
   respond(offer: Offer): OfferResponse {
     const response = this.#describe();
-    const { id, clusterId, hasCluster, leader } = response;
-    if (offer.abandon !== undefined) {
-      // A leaving replica must not recover: it would end after the others gave up their data.
-      const known = leader === undefined ? [] : [{ address: leader, silentMs: 0 }];
-      if (this.#phase.handOver !== undefined) return { ...response, known, startId: undefined };
-      const isAsked = offer.abandon !== '' && offer.abandon === clusterId;
-      if (isAsked && leader === undefined && !this.#hasEnded) {
-        this.#host.backups?.admit(false);
-        this.#cluster.recover(BY_OPERATOR);
-      }
-      return { ...response, known };
-    }
-    this.#initiative.responded();
+    const { id, clusterId, hasCluster } = response;
+    if (offer.abandon !== undefined) return this.#obey(offer, response);
     if (!hasCluster) {
       const nowMs = this.#host.environment.now();
       const { neighbors } = this.#search;
@@ -174,12 +157,25 @@ export class Replica {
     return { ...response, ...this.#admit(offer) };
   }
 
+  #obey({ abandon, init }: Offer, response: OfferResponse): OfferResponse {
+    const { clusterId, hasCluster, leader } = response;
+    // A leaving replica must not recover: it would end after the others gave up their data.
+    if (this.#phase.handOver !== undefined) return { ...response, startId: undefined };
+    if (init === true && !hasCluster) this.#initiative.permit();
+    if (abandon !== '' && abandon === clusterId && leader === undefined && !this.#hasEnded) {
+      this.#host.backups?.admit(false);
+      this.#cluster.recover();
+    }
+    return { ...response, waitsFor: this.status().waitsFor };
+  }
+
   #describe(): OfferResponse {
     const { id, address } = this.#settings;
     const { knownId: clusterId, hasCluster, startId } = this.#cluster;
     const own = { id, address, hasCluster, clusterId, ...(this.#hasEnded ? {} : { startId }) };
     const node = this.#cluster.position();
-    return { ...own, ...this.#initiative.intent(), node, leader: this.leaderAddress, known: [] };
+    const mayCreate = !hasCluster && this.#initiative.isPermitted;
+    return { ...own, mayCreate, node, leader: this.leaderAddress, known: [] };
   }
 
   /**
@@ -309,13 +305,15 @@ export class Replica {
     const placement = this.#place(this.#offer());
     if (placement === undefined) this.#offerToLeader();
     else this.#lead(placement);
+    if (placement === undefined && this.#phase.handOver === undefined) this.#closing?.stay();
     const survey = this.#cluster.isSurveying ? this.#survey() : undefined;
     const hasLeader = placement !== undefined || this.#search.leader !== undefined;
     const sinceMs = this.#leaderlessSinceMs ?? nowMs;
     this.#leaderlessSinceMs = hasLeader ? undefined : sinceMs;
-    this.#initiative.tick(hasLeader);
+    if (hasLeader) this.#initiative.led();
     this.#passage?.tick(hasLeader);
     const wait = hasLeader ? undefined : (survey ?? this.#actWithoutLeader());
+    this.#notices.advise(wait ?? this.#passage?.leaderWait ?? lackOfVoters(this.#placement));
     if (!hasLeader) this.#lacksLeader(wait, nowMs - sinceMs);
     this.#doDuty(wait);
   }
@@ -335,18 +333,21 @@ export class Replica {
 
   #lead(placement: Placement): void {
     const { handOver } = this.#phase;
-    const replicas = this.#slot.raft?.autopilot?.replicas() ?? [];
+    const autopilot = this.#slot.raft?.autopilot;
+    const replicas = autopilot?.replicas() ?? [];
     const addresses = replicas.map(({ address }) => address);
     this.#search.scan(addresses, handOver !== undefined);
     const isAlone = handOver !== undefined && this.#isAlone(handOver.sinceMs);
     this.#closing?.lead(this.#offer(), replicas, isAlone);
+    // Without backups, the start has checked the seal: see `checkUnsealed`.
+    if (!this.#closing && autopilot?.seal === 'closed') autopilot.setSeal('open');
     this.#notices.copies(lackOfCopies(replicas, placement.wantedVoters));
     this.#placed(placement, this.clusterId);
   }
 
   #lacksLeader(wait: Wait | undefined, forMs: number): void {
     const { type } = this.#phase;
-    if (type === 'ready' && wait !== undefined) this.#notices.lacksLeader(waitsFor(wait), forMs);
+    if (type === 'ready' && wait !== undefined) this.#notices.lacksLeader(wait, forMs);
     if (type === 'leaving') void this.#closing?.lookForFinal(forMs);
   }
 
@@ -449,14 +450,14 @@ export class Replica {
       const isForgotten = boundId === '' && nowMs - this.#placedAtMs > FORGET_CLUSTER_MS;
       if (isForgotten && !hasData) this.#slot.drop(0);
     }
-    this.#notices.waits(waitsFor(this.#phase.readiness), nowMs - this.#startedAtMs);
+    this.#notices.waits(this.#phase.readiness, nowMs - this.#startedAtMs);
   }
 
-  /** Bootstraps or recovers the cluster if that is due. Returns what the replica waits for. */
+  /** Bootstraps the cluster if that is due. Returns what the replica waits for. */
   #actWithoutLeader(): Wait | undefined {
-    const { type, handOver } = this.#phase;
-    if (this.#cluster.hasCluster) return this.#initiative.recoverIfDue(this.#describe(), !handOver);
-    if (type !== 'waiting') return undefined;
+    const { handOver } = this.#phase;
+    if (this.#cluster.hasCluster) return this.#initiative.awaitLeader(this.#describe(), !handOver);
+    if (handOver !== undefined) return undefined;
     this.#placement = undefined;
     const wait = this.#initiative.bootstrapIfDue(this.#describe(), this.#isAlone(-Infinity));
     if (this.#cluster.hasCluster) this.#placedAtMs = this.#host.environment.now();

@@ -12,11 +12,14 @@ import {
   checkNotOutdated,
   EMPTY_SEED_INDEX,
   isSeed,
+  protectionIn,
   writeSeed,
   type Environment,
   type NodeId,
+  type Protection,
 } from '../node/index.ts';
-import { decodeMembership, abandonedStoreId, NO_TERM, type Membership } from '../raft/index.ts';
+import { decodeMembership, abandonedStoreId, NO_TERM } from '../raft/index.ts';
+import type { LoggedMembership, Seal } from '../raft/index.ts';
 import type { LogPosition } from './gate-view.ts';
 
 /**
@@ -38,6 +41,8 @@ export interface StoredMember {
   readonly soleVoterUpTo?: number | undefined;
   /** Absent for a store without data. */
   readonly log?: LogPosition;
+  readonly seal?: Seal | undefined;
+  readonly protection?: Protection | undefined;
 }
 
 /**
@@ -64,7 +69,9 @@ export async function readStoredMember(
     const isSole = [...newest.voters, ...newest.outgoing].every((voter) => voter === own?.[0]);
     const soleVoterUpTo = isSole ? recovered.lastIndex : undefined;
     const log = endOf(recovered, newest.clusterId);
-    return { clusterId: log.clusterId, id: own?.[0], formerClusterId: '', soleVoterUpTo, log };
+    const { clusterId, seal } = newest;
+    const protection = protectionIn(recovered.metadata);
+    return { clusterId, id: own?.[0], formerClusterId: '', soleVoterUpTo, log, seal, protection };
   }
   const addresses = Object.values(newest?.members ?? {}).map(({ address }) => address);
   if (operation === 'restore' || addresses.some((address) => address !== OWN_SEED_ADDRESS)) {
@@ -76,6 +83,22 @@ export async function readStoredMember(
   const vote = recovered.metadata.votedFor ?? '';
   const formerClusterId = vote.startsWith(SPARE_MARK) ? vote.slice(SPARE_MARK.length) : '';
   return { clusterId: '', id: undefined, formerClusterId };
+}
+
+/**
+ * Call it before a start without backups.
+ * @throws HoldfastError `configuration-mismatch`
+ */
+export function checkUnsealed(seal: Seal | undefined, mayLoseData: boolean = false): void {
+  if (seal !== 'closed' || mayLoseData) return;
+  const rule =
+    'these data have a final backup, which would still look complete after a write without ' +
+    '`backups`';
+  const remedy =
+    'Set HOLDFAST_BACKUPS again. To turn backups off, start a service once with ' +
+    'HOLDFAST_MAY_LOSE_DATA=true and delete the old backups, or remove the option from replicas ' +
+    'in a rolling deploy';
+  throw new HoldfastError('configuration-mismatch', `${rule}. ${remedy}`);
 }
 
 export function endOf(
@@ -91,7 +114,7 @@ export function markAsSpare(store: LogStore, clusterId: string): Promise<void> {
 }
 
 /** Lists the memberships in a store, the oldest first. */
-export function membershipsOf({ snapshot, membershipEntries }: RecoveredLog): Membership[] {
+export function membershipsOf({ snapshot, membershipEntries }: RecoveredLog): LoggedMembership[] {
   const logged = membershipEntries.map(({ data }) => decodeMembership(data));
   return snapshot === undefined ? logged : [snapshot.membership, ...logged];
 }

@@ -9,7 +9,7 @@ export type { RegistryServiceOptions } from './service-options.ts';
 export type { ServerOptions, ServerTls } from './lifecycle/server-options.ts';
 export { membersOf } from './monitoring/member-report.ts';
 export { reportOf } from './monitoring/status-report.ts';
-export { readStoredRegistry, type StoredRegistry } from './lifecycle/stored-registry.ts';
+export { readStoredMachine, readStoredRegistry } from './lifecycle/stored-state.ts';
 export { replayingInto } from './lifecycle/wall-clock.ts';
 export { serveAsSpare } from './connections/spare-client.ts';
 export { emptyRegistry } from './lifecycle/empty-registry.ts';

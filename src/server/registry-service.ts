@@ -3,7 +3,7 @@ import { supports, type HoldfastError, STOP_STEP_MS } from '../base/index.ts';
 import { connectionOf } from '../connections/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import { defaultSettings } from '../node/index.ts';
-import { FIRST_MAX_FRAME_BYTES } from '../protocol/index.ts';
+import { MAX_EVENTS_FRAME_BYTES } from '../protocol/index.ts';
 import type {
   BackupOrigin,
   Channel,
@@ -26,11 +26,12 @@ import { DEFAULT_SERVICE_LIMITS, type ServiceLimits } from './limits.ts';
 import { LimitRejections } from './monitoring/limit-rejections.ts';
 import { LoginExpiry } from './auth/login-expiry.ts';
 import { Logins } from './auth/logins.ts';
+import { checkNoWayIn } from './ways-in.ts';
 import { WebLogins } from './auth/web-logins.ts';
 import { LocalChannel, type LocalChannelHooks } from './connections/local-channel.ts';
 import { MemberConnections } from './connections/member-connections.ts';
 import { isMember, openPortWarning, checkOwnMember } from './connections/member-rules.ts';
-import { sharedCertificate } from './connections/member-rules.ts';
+import { loginRule, sharedCertificate } from './connections/member-rules.ts';
 import { ownClient } from './connections/own-client.ts';
 import type { RegistryServiceOptions } from './service-options.ts';
 import { nearLimitsMetric, visibleLimits } from './monitoring/near-limits.ts';
@@ -45,7 +46,13 @@ import { membersOf } from './monitoring/member-report.ts';
 import { backupsOf, reportOf, voterAddresses } from './monitoring/status-report.ts';
 import { UserLimiter } from './requests/user-limits.ts';
 import { WatchHub } from './watches/watch-hub.ts';
-import { rejectHello, showsSameNames, type ClientProgram, type LoginKeys } from '../wire/index.ts';
+import {
+  CLIENT_HELLO,
+  rejectHello,
+  showsSameNames,
+  type ClientProgram,
+  type LoginKeys,
+} from '../wire/index.ts';
 import { leaderNotice } from './connections/leader-notice.ts';
 
 /** The time budget for notifying clients in one event loop iteration. */
@@ -96,7 +103,7 @@ export class RegistryService {
       windowBytes: limits.watchWindowBytes,
       sliceBytes: limits.watchSliceBytes,
       maxPayloadBytes:
-        Math.min(limits.maxFrameBytes, FIRST_MAX_FRAME_BYTES) - MESSAGE_OVERHEAD_BYTES,
+        Math.min(limits.maxFrameBytes, MAX_EVENTS_FRAME_BYTES) - MESSAGE_OVERHEAD_BYTES,
       markEveryRevisions: limits.watchMarkRevisions,
     });
     this.#requests = new RequestLog(options.environment, options.node, limits);
@@ -135,7 +142,7 @@ export class RegistryService {
         return response;
       },
       statusReport: (login) => this.statusReport(login),
-      keepsAccessOpen: options.replica !== undefined && options.peerRule === undefined,
+      checkNoWayIn: () => checkNoWayIn(options),
       maintain: options.maintain,
       diagnose: options.diagnose,
       quarantined: () => this.#quarantined,
@@ -212,8 +219,7 @@ export class RegistryService {
     }
     const reason = connectionOf(client.socket).admit();
     if (reason !== undefined) {
-      const hello = { streamKind: 'client', version: client.version } as const;
-      rejectHello(client.socket, hello, { code: 'overloaded', reason });
+      rejectHello(client.socket, CLIENT_HELLO, { code: 'overloaded', reason });
       return;
     }
     this.#reportMembers();
@@ -251,10 +257,10 @@ export class RegistryService {
 
   /** Whether the connection presents a member's certificate, or one that all nodes share. */
   #isMember(socket: Socket): boolean {
-    const { node, peerRule } = this.#options;
+    const { node } = this.#options;
     const shared = sharedCertificate(this.#options);
     if (shared !== undefined && showsSameNames(socket, shared)) return true;
-    return isMember(socket, peerRule, node.status().membership?.members ?? {});
+    return isMember(socket, loginRule(this.#options), node.status().membership?.members ?? {});
   }
 
   #checkChange(
@@ -407,7 +413,7 @@ export class RegistryService {
 
   /** Returns the node's status, filtered by the permissions of the caller's `login`. */
   statusReport(login: number = NODE): StatusReport {
-    const { node, registry, clusterName, peerRule, tls, unhandled, replica } = this.#options;
+    const { node, registry, clusterName, tls, unhandled, replica } = this.#options;
     const { view, skippedEntries } = registry;
     const { revision, machineSizes: machines } = view;
     const certificate = tls?.warning;
@@ -416,9 +422,9 @@ export class RegistryService {
     const isAuthorized = login === NODE || this.#context.logins.recovery.canAuthorize;
     const near = isAuthorized ? visibleLimits(this.#options, this.#shares, login) : [];
     return {
-      ...reportOf({ ...node.status(), ...(replica && { replica: replica() }) }, around),
+      ...reportOf({ ...node.status(), ...replica?.() }, around),
       ...backupsOf(this.#options.backups?.(), isAuthorized ? view : undefined, login),
-      ...openPortWarning(peerRule, view.rights.isOpen),
+      ...openPortWarning(this.#options, view.rights.isOpen),
       ...(near.length === 0 ? {} : { nearLimits: near }),
       ...(skippedEntries.length === 0 ? {} : { skippedEntries }),
     };
@@ -428,8 +434,15 @@ export class RegistryService {
   #backupOrigin(): BackupOrigin {
     const { node, registry, clusterName } = this.#options;
     const { clusterId } = node.status();
-    const { revision, time } = registry.view;
-    return { clusterName, clusterId, node: node.id, revision, index: node.appliedIndex, time };
+    const { revision, time: clusterTime } = registry.view;
+    return {
+      clusterName,
+      clusterId,
+      node: node.id,
+      revision,
+      index: node.appliedIndex,
+      clusterTime,
+    };
   }
 
   /**

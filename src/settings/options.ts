@@ -7,7 +7,6 @@ type Values = Partial<FlagValues>;
 /** How a value that is text becomes its option, where the two differ. */
 const CONVERSIONS: { readonly [Name in FlagName]?: (text: string, values: Values) => unknown } = {
   discover: parseDiscover,
-  create: (date) => new Date(date),
   'hand-over': (duration) => (duration === '0' ? 0 : duration),
   'skip-entry': (tokens) => tokens.split(',').map((token) => token.trim()),
   http: httpOf,

@@ -18,7 +18,6 @@ import {
   ETCD_VERSION,
   ETCD_VERSION_FORM,
   nodeIdSchema,
-  parseCreate,
   parseSwitch,
 } from '../protocol/index.ts';
 import { STORE_KINDS } from '../log-store/data-directory.ts';
@@ -66,22 +65,6 @@ const discover = text.superRefine((typed, context) => {
   }
 });
 
-const create = text.transform((typed, context) => {
-  const when = parseCreate(typed);
-  if (when !== undefined) return when instanceof Date ? when.toISOString() : when;
-  const date = 'a date such as 2030-01-31 or 2030-01-31T18:00Z';
-  context.addIssue(`it must be true, false, or ${date}, not '${typed}'`);
-  return z.NEVER;
-});
-
-/** Accepts any spelling of the number, such as the `3.0` of a template. */
-const voters = z
-  .preprocess(
-    (typed) => (Number(typed) ? String(Number(typed)) : typed),
-    oneOf(['1', '3', '5', '7']),
-  )
-  .transform(Number);
-
 const handOver = text.superRefine((typed, context) => {
   try {
     if (typed !== '0') parseDuration(typed);
@@ -111,8 +94,7 @@ const RULES: { readonly [Name in keyof RuleValues]: z.ZodType<RuleValues[Name]> 
   address: addressSchema.optional(),
   addresses: addresses.optional(),
   discover: discover.optional(),
-  create: create.optional(),
-  voters: voters.optional(),
+  voters: oneOf(['1', '3', '5', '7']).transform(Number).optional(),
   handOver: handOver.optional(),
   store: oneOf(STORE_KINDS),
   http: http.optional(),

@@ -6,18 +6,9 @@ import { ruleOf } from './schema.ts';
 import { GROUPS } from './setting-tables.ts';
 import { FLAG_NAMES, FLAGS, OTHER_VARIABLES, PATH_NAMES } from './table.ts';
 import type { FlagName, FlagValues, Reader } from './table.ts';
-import {
-  nearestVariable,
-  ownVariables,
-  unknownVariable,
-  variableOf,
-  type Variables,
-} from './variable-names.ts';
+import { ownVariables, unknownVariable, variableOf, type Variables } from './variable-names.ts';
 
 type Warn = (text: string) => void;
-
-/** Services before 0.7.0 did not read these variables, and started with any value. */
-const IGNORED_IF_INVALID: ReadonlySet<FlagName> = new Set(['store', 'skip-entry']);
 
 interface KnownVariable {
   readonly readBy: readonly Reader[];
@@ -48,19 +39,19 @@ export function knownVariables(): Map<string, KnownVariable> {
 export function readVariables(
   names: readonly FlagName[],
   variables: Variables,
-  warn: Warn,
 ): Partial<FlagValues> {
   const values: Record<string, unknown> = {};
   for (const name of names) {
     const variable = variableOf(name);
     const text = variables[variable]?.trim();
     if (!text) continue;
-    const expanded = PATH_NAMES.includes(name) ? expandPath(variable, text, warn) : undefined;
+    const expanded = PATH_NAMES.includes(name) ? expandPath(variable, text) : undefined;
     const { data, error } = ruleOf(FLAGS[name]).safeParse(expanded ?? text);
     const problem = error?.issues[0]!.message ?? skipTokenProblem(name, text);
-    if (problem === undefined) values[name] = data;
-    else if (IGNORED_IF_INVALID.has(name)) warn(`${variable} has no effect: ${oneLine(problem)}`);
-    else throw new HoldfastError('invalid-argument', `${variable}: ${oneLine(problem)}`);
+    if (problem !== undefined) {
+      throw new HoldfastError('invalid-argument', `${variable}: ${oneLine(problem)}`);
+    }
+    values[name] = data;
   }
   return values;
 }
@@ -80,8 +71,7 @@ export function warnOfIgnoredVariables(variables: Variables, warn: Warn): void {
   for (const variable of ownVariables(variables).keys()) {
     const entry = known.get(variable);
     if (entry === undefined) {
-      const meant = nearestVariable(variable, [...known.keys()]);
-      warn(meant ? `${variable} has no effect: did you mean ${meant}?` : unknownVariable(variable));
+      warn(unknownVariable(variable));
     } else if (entry.readBy.every((reader) => reader === 'serve')) {
       const remedy = entry.option
         ? `give Holdfast.service the option \`${entry.option}\``

@@ -21,8 +21,6 @@ export interface RuleValues {
   readonly address: string | undefined;
   readonly addresses: Readonly<Record<string, string>> | undefined;
   readonly discover: string | undefined;
-  /** Whether replicas may bootstrap a new cluster, or until which date (ISO 8601). */
-  readonly create: boolean | string | undefined;
   readonly voters: number | undefined;
   readonly handOver: string | undefined;
   readonly store: StoreKind;
@@ -90,19 +88,12 @@ const TABLE = {
       'host:port,...',
     ],
   },
-  create: {
-    rule: 'create',
-    option: 'create',
-    alsoReadBy: ['local', 'replica'],
-    flag: '--create <when>',
-    help: 'whether replicas may bootstrap a new cluster: true, false, or until a given date',
-  },
   voters: {
     rule: 'voters',
     option: 'voters',
     alsoReadBy: ['replica'],
     flag: '--voters <count>',
-    help: 'how many replicas vote: 3 or 5 (default: 3)',
+    help: 'how many replicas vote: 3 or 5, and 1 for fewer than three replicas (default: 3)',
   },
   zone: {
     rule: 'text',
@@ -118,19 +109,11 @@ const TABLE = {
     flag: '--hand-over <duration>',
     help: 'how long a stopping replica waits for other replicas to copy its data (default: "20s")',
   },
-  ephemeral: {
+  'may-lose-data': {
     rule: 'yesOrNo',
-    option: 'ephemeral',
-    alsoReadBy: ['replica'],
-    flag: '--ephemeral',
-    help: 'stores are deleted with their replicas, so a survivor recovers a lost majority',
-  },
-  'manual-recovery': {
-    rule: 'yesOrNo',
-    option: 'manualRecovery',
-    alsoReadBy: ['replica'],
-    flag: '--manual-recovery',
-    help: 'leave a recovery that may lose writes to `holdfast recover`, even with --ephemeral',
+    alsoReadBy: ['local', 'replica'],
+    flag: '--may-lose-data',
+    help: 'let a replica without --data keep the data in memory, where a stop of all loses them',
   },
   restore: {
     rule: 'text',
@@ -158,7 +141,7 @@ const TABLE = {
     option: 'adopts',
     alsoReadBy: ['local', 'replica'],
     flag: '--adopts <identifier>',
-    help: 'take over the backups of a lost secret or another environment, as the error says',
+    help: 'take over the backups of another secret, environment or cluster, as the error says',
   },
   store: {
     rule: 'store',
@@ -222,7 +205,14 @@ const TABLE = {
     option: 'insecure',
     alsoReadBy: ['local', 'replica'],
     flag: '--insecure',
-    help: 'do not warn about listening beyond loopback without a secret or --tls-ca',
+    help: 'allow listening beyond loopback without a secret or --tls-ca, open to anyone',
+  },
+  'public-metrics': {
+    rule: 'yesOrNo',
+    option: 'publicMetrics',
+    alsoReadBy: ['local', 'replica'],
+    flag: '--public-metrics',
+    help: 'with a secret, serve /metrics without the token of `holdfast metrics-token`',
   },
   'tls-ca': {
     rule: 'text',
@@ -310,6 +300,7 @@ const TABLE = {
   audit: {
     rule: 'text',
     option: 'audit',
+    alsoReadBy: ['local', 'replica'],
     flag: '--audit <file>',
     help: 'audit log: a JSON line (no values) for each write and failed login; - is stdout',
   },

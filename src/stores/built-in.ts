@@ -1,7 +1,5 @@
 /** The built-in stores by their names. A driver is loaded only when its store is used. */
-import { resolve } from 'node:path';
 import { LevelMedium, type LevelMediumOptions } from '../../adapters/level/level-medium.ts';
-import { checkDriverVersion } from '../../adapters/sqlite/driver-version.ts';
 import { SqliteMedium, type SqliteMediumOptions } from '../../adapters/sqlite/sqlite-medium.ts';
 import { HoldfastError } from '../base/index.ts';
 import { DRIVERS, type DurableKind } from '../log-store/data-directory.ts';
@@ -46,9 +44,7 @@ export async function storeAt({ kind, path }: StoreLocation): Promise<LogStore> 
 }
 
 function withSqlite(Database: SqliteMediumOptions['Database']) {
-  // A bundle may have no `import.meta`, so the search for the driver begins at the program.
-  checkDriverVersion(resolve(process.argv[1] ?? 'main.js'));
-  // The driver loads its native part for the first database. npm 12 and pnpm do not build that.
+  // The driver loads its native part for the first database.
   new Database(':memory:').close();
   return (path: string) => new SqliteMedium({ Database, path, synchronous: 'full' });
 }

@@ -1,5 +1,5 @@
 /** Finds the stores of a data directory, without opening or changing any. */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   STORE_MARKER,
@@ -10,8 +10,9 @@ import {
 import { dataDirectoryError, namesIn } from '../log-store/directory.ts';
 import { markedKind } from '../log-store/store-directory.ts';
 import type { StoreLocation } from '../log-store/store-location.ts';
-import { hasOddDates, hasOtherStore, namesOfTraces, ranWithoutStore } from './instance-traces.ts';
+import { hasOtherStore, namesOfTraces, ranWithoutStore } from './instance-traces.ts';
 import { readRecord, type KnownStore, type StoreRecord } from './store-record.ts';
+import { markFile } from './use-mark.ts';
 
 export interface DirectoryView {
   readonly data: string;
@@ -22,19 +23,22 @@ export interface DirectoryView {
   readonly remembered: KnownStore | undefined;
   /** Whether the files of the remembered store are deleted, or out of this process's reach. */
   readonly isMissing: boolean;
+  /** Whether the directory has no store with files, and remembers none that may have data. */
+  readonly isEmpty: boolean;
+  /** Whether a node is known to have served from this directory. */
+  readonly hasServed: boolean;
   /** Whether the last node ran on a store that the directory neither has nor remembers. */
   readonly hadOtherStore: boolean;
   /** The names of the files which show that any node did; undefined if none do. */
   readonly traces: readonly string[] | undefined;
-  /** Whether the dates of the files suggest that any node did. */
-  readonly hasOddDates: boolean;
   readonly hasCustomFiles: boolean;
 }
 
 const UNRECORDED: KnownStore = { kind: 'custom', isFromFunction: true };
 
-/** @param servedUntil the date until which a node has run on this directory, if that is known */
-export function viewDirectory(data: string, servedUntil?: number): DirectoryView {
+/** @param hasStopped whether the holder's files show a node, as in a folder without a mark */
+export function viewDirectory(data: string, hasStopped = false): DirectoryView {
+  const hasServed = hasStopped || existsSync(markFile({ path: data }));
   const record = readRecord(data);
   const inside = storeKindsIn(data).map((kind) => locationIn(data, kind));
   // The directory may be the `path` of a store itself.
@@ -44,16 +48,16 @@ export function viewDirectory(data: string, servedUntil?: number): DirectoryView
   // A copy into a custom store writes no record.
   const isUnrecorded = hasCustomFiles && record.store === undefined && inside.length === 0;
   const remembered = isUnrecorded ? UNRECORDED : recordedStore(record, inside);
-  const isMissing = remembered?.path !== undefined && !exists(remembered);
+  const isMissing = remembered?.path !== undefined && !hasFiles(remembered);
   const isKnown = remembered !== undefined || record.kind !== undefined;
-  const hadOtherStore = !isKnown && ranWithoutStore(data, inside, servedUntil);
+  const hadOtherStore = !isKnown && ranWithoutStore(data, inside, hasServed);
   const hasTraces = isKnown
     ? remembered === undefined && record.hadTraces === true
     : hadOtherStore || hasOtherStore(data, inside);
   const traces = hasTraces ? namesOfTraces(data) : undefined;
-  const found = { data, record, inside, remembered, isMissing, hadOtherStore, traces };
-  const isOdd = !isKnown && hasOddDates(data, inside, servedUntil);
-  return { ...found, hasOddDates: isOdd, hasCustomFiles };
+  const isEmpty = remembered === undefined ? !inside.some(hasFiles) : isMissing;
+  const state = { isMissing, isEmpty, hasServed, hadOtherStore, traces, hasCustomFiles };
+  return { data, record, inside, remembered, ...state };
 }
 
 function recordedStore(
@@ -85,10 +89,10 @@ export function customFolder(data: string): string {
 }
 
 /** @throws HoldfastError `data-directory` if that is unknown, as without permission */
-export function exists({ kind, path }: StoreLocation): boolean {
+export function hasFiles({ kind, path }: StoreLocation): boolean {
   const file = kind === 'sqlite' ? path : join(path, STORE_MARKER);
   try {
-    return statSync(file, { throwIfNoEntry: false }) !== undefined;
+    return (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > 0;
   } catch (error) {
     throw dataDirectoryError(path, error);
   }

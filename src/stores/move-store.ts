@@ -50,16 +50,25 @@ type AfterCopy = () => Promise<void>;
  * way. Resolves to the store that the data have left; undefined if they were in place.
  * @throws HoldfastError `data-in-use`, `disk-full`, `data-directory`, and the errors of the stores
  */
-export async function moveStore(move: Move): Promise<StoreLocation | undefined> {
+export function moveStore(move: Move, held?: StillLocked): Promise<StoreLocation | undefined> {
+  return withDirectoryLock(move.data, held, (stillLocked) => moveLocked({ ...move, stillLocked }));
+}
+
+/** @param held the directory's lock, if the caller has it already */
+export function withDirectoryLock<T>(
+  data: string,
+  held: StillLocked | undefined,
+  work: (stillLocked: StillLocked) => Promise<T>,
+): Promise<T> {
+  if (held !== undefined) return work(held);
   // A directory that is a store itself gets this very lock when the store is opened.
-  if (markedKind(move.data) !== undefined) return await moveLocked({ ...move, stillLocked() {} });
-  return await whileLocked(move.data, (stillLocked) => moveLocked({ ...move, stillLocked }));
+  return markedKind(data) === undefined ? whileLocked(data, work) : work(() => undefined);
 }
 
 /** Deletes what an interrupted move has left beside the directory's only store. */
-export async function cleanUpAfterMove(data: string): Promise<void> {
+export async function cleanUpAfterMove(data: string, held?: StillLocked): Promise<void> {
   if (![FORMER, CHANGING].some((name) => existsSync(join(data, name)))) return;
-  await whileLocked(data, () => removeRemains(data));
+  await withDirectoryLock(data, held, () => removeRemains(data));
 }
 
 async function moveLocked(move: LockedMove): Promise<StoreLocation | undefined> {
@@ -81,7 +90,7 @@ async function moveLocked(move: LockedMove): Promise<StoreLocation | undefined> 
   if (kept.kind === to) return chosen ? undefined : others[0];
   await copyStore(await storeAt(kept), move);
   invariant(storeKindsIn(data).includes(to), 'the new store is in place', to);
-  // Only the directories of services have a record.
+  // `holdfast serve` of release 0.8.0 has left no record.
   if (record.kind !== undefined) writeRecord(data, { movedFrom: kept, ...record, kind: to });
   await remove(kept, move);
   return kept;

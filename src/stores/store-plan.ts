@@ -1,4 +1,4 @@
-/** Decides which store a process of a service uses. These functions are pure. */
+/** The part of `start-rule.ts` that is about the stores of a data directory. It is pure. */
 import { HoldfastError } from '../base/index.ts';
 import type { DurableKind } from '../log-store/data-directory.ts';
 import type { StoreLocation } from '../log-store/store-location.ts';
@@ -11,33 +11,32 @@ import {
 } from './directory-view.ts';
 import { recordFile, type KnownStore } from './store-record.ts';
 
-const MANUAL = 'docs/developers/how-to/swap-the-store.md';
+export const MANUAL = 'docs/developers/how-to/swap-the-store.md';
 
-export interface BuiltInPlan {
+/** An instance of a store. One that cannot be looked at now does not count as empty. */
+export type GivenStore = KnownStore & { readonly isEmpty: boolean };
+
+export interface StorePlan {
   /** With `move`, the directory's data get to `location` first. */
-  readonly type: 'open' | 'move';
-  readonly location: StoreLocation;
+  readonly type: 'open' | 'move' | 'begin';
+  /** Set for a directory's built-in store. */
+  readonly location?: StoreLocation;
   readonly warning?: string | undefined;
 }
 
 /**
  * Plans for a process that names a built-in store, or none. Of two processes that name different
  * ones, the newer decides. So a reload moves the data once, and not at each takeover.
- *
- * @throws HoldfastError `configuration-mismatch` unless it is clear where the data are
  */
-export function planBuiltIn(
+export function planNamed(
   view: DirectoryView,
   named: DurableKind | undefined,
   startedAt: number,
-): BuiltInPlan {
+): StorePlan & { readonly location: StoreLocation } {
   const { data, record, inside, remembered } = view;
-  const current = builtInStore(view);
-  if (view.traces && named !== undefined) throw unknownStore(data, view.traces);
-  if (view.hadOtherStore || current === undefined) {
-    const location = current ?? locationIn(data, named ?? 'file');
-    const hadData = view.hadOtherStore || record.kind !== undefined;
-    return { type: 'open', location, warning: hadData ? lossWarning(view, location) : undefined };
+  const current = currentStore(view);
+  if (current?.path === undefined) {
+    return { type: 'begin', location: locationIn(data, named ?? 'file') };
   }
   const isOverruled = startedAt < (record.chosenAt ?? 0);
   const wanted = isOverruled ? undefined : named;
@@ -45,14 +44,59 @@ export function planBuiltIn(
   const isInPlace = remembered
     ? wanted === undefined
     : inside.length === 1 && kind === current.kind;
-  if (!isInPlace) {
-    checkTarget(view, kind);
-    return { type: 'move', location: locationIn(data, kind) };
+  if (!isInPlace) return { type: 'move', location: locationIn(data, kind) };
+  if (named === undefined || named === kind) {
+    return { type: view.isEmpty ? 'begin' : 'open', location: current };
   }
-  if (named === undefined || named === kind) return { type: 'open', location: current };
   const fact = `this process names the ${named} store, but uses ${describeStore(current)}`;
   const warning = `${fact}, which a newer process chose: give all the same \`store\``;
   return { type: 'open', location: current, warning };
+}
+
+/** @param isOnlyCopy whether neither replicas nor backups would fill an empty store */
+export function obstacleToNamed(
+  view: DirectoryView,
+  named: DurableKind | undefined,
+  startedAt: number,
+  isOnlyCopy: boolean,
+): string | undefined {
+  const unreadable = outOfReach(view);
+  if (unreadable !== undefined) return unreadable;
+  if (view.traces && (named !== undefined || (view.hadOtherStore && isOnlyCopy))) {
+    return unknownStore(view.data, view.traces);
+  }
+  if (view.isEmpty && view.hasServed && isOnlyCopy) return lostStore(view);
+  const { type, location } = planNamed(view, named, startedAt);
+  return type === 'move' ? ambiguity(view, location.kind) : undefined;
+}
+
+/** See `obstacleToNamed`. */
+export function obstacleToGiven(
+  view: DirectoryView,
+  given: GivenStore,
+  isOnlyCopy: boolean,
+): string | undefined {
+  const current = view.isMissing ? undefined : currentStore(view);
+  const { remembered } = view;
+  if (given.isFromFunction === true && current !== undefined && current.isFromFunction !== true) {
+    // Nothing shows whether a custom instance was destroyed after its copy.
+    const isCopied = current.path === undefined && view.hasCustomFiles;
+    if (!isCopied) return needsCopy(view, current);
+  }
+  if (!given.isEmpty) return undefined;
+  if (remembered !== undefined && hasWandered(remembered, given)) {
+    return (
+      `the store's path '${given.relativePath}' now leads to ${given.path}, which is empty, but ` +
+      `the data were in ${remembered.path}. Write \`store: '${given.kind}'\`, which moves them ` +
+      `into ${view.data}, or give their full path. To start empty, ${toForget(view)}`
+    );
+  }
+  if (current !== undefined && !isSameStore(current, given) && !view.isEmpty) {
+    if (given.isFromFunction !== true) return hiddenStore(view, current, given);
+    if (view.record.store !== undefined) return needsCopy(view, current);
+  }
+  const hadData = view.hasServed || view.isMissing;
+  return hadData && isOnlyCopy ? lostStore(view, given) : undefined;
 }
 
 /**
@@ -60,25 +104,39 @@ export function planBuiltIn(
  * @throws HoldfastError `configuration-mismatch` if such a process cannot open it
  */
 export function builtInStore(view: DirectoryView): StoreLocation | undefined {
-  const current = currentStore(view);
-  if (current === undefined || (current.path !== undefined && !view.isMissing)) return current;
-  const fact = `the data of ${view.data} are in ${describeStore(current)}`;
-  throw mismatch(
-    view.isMissing
-      ? `${fact}, which is missing: mount or restore it. To go on without those data, delete ` +
-          recordFile(view.data)
-      : `${fact}, which this process cannot open: give it the same option \`store\`. To leave ` +
-          `that store, copy the data as in ${MANUAL}`,
-  );
+  throwIf(outOfReach(view));
+  return currentStore(view) as StoreLocation | undefined;
 }
 
 /** @throws HoldfastError `configuration-mismatch` if the name may mean either of two stores */
-export function checkTarget({ data, inside, remembered }: DirectoryView, to: DurableKind): void {
+export function checkTarget(view: DirectoryView, to: DurableKind): void {
+  throwIf(ambiguity(view, to));
+}
+
+function throwIf(obstacle: string | undefined): void {
+  if (obstacle !== undefined) throw new HoldfastError('configuration-mismatch', obstacle);
+}
+
+function outOfReach(view: DirectoryView): string | undefined {
+  const current = currentStore(view);
+  if (current === undefined || (current.path !== undefined && !view.isMissing)) return undefined;
+  const fact = `the data of ${view.data} are in ${describeStore(current)}`;
+  return view.isMissing
+    ? `${fact}, which is missing: mount or restore it. To go on without those data, ` +
+        toForget(view)
+    : `${fact}, which this process cannot open: give it the same option \`store\`. To leave ` +
+        `that store, copy the data as in ${MANUAL}`;
+}
+
+function ambiguity(
+  { data, inside, remembered }: DirectoryView,
+  to: DurableKind,
+): string | undefined {
   const other = inside.find(({ kind }) => kind === to);
-  if (remembered === undefined || other === undefined) return;
-  throw mismatch(
+  if (remembered === undefined || other === undefined) return undefined;
+  return (
     `this service last used ${describeStore(remembered)}, and ${other.path} has earlier data. ` +
-      `To go back to those, delete ${recordFile(data)}. Otherwise move ${other.path}* away`,
+    `To go back to those, delete ${recordFile(data)}. Otherwise move ${other.path}* away`
   );
 }
 
@@ -99,56 +157,13 @@ export function successorOf(
     : undefined;
 }
 
-/** @throws HoldfastError `configuration-mismatch` if a function's store would hide the data */
-export function checkFunction(view: DirectoryView): void {
-  const current = currentStore(view);
-  if (current === undefined || current.isFromFunction === true || view.isMissing) return;
-  // Nothing shows whether a custom instance was destroyed after its copy.
-  const isCopied = current.path === undefined && view.hasCustomFiles;
-  if (!isCopied) throw needsCopy(view, current);
-}
-
-/**
- * Checks a store that a program gives. Returns a warning if it replaces another.
- * @throws HoldfastError `configuration-mismatch` if the program can hardly mean to start empty
- */
-export function checkGiven(
-  view: DirectoryView,
-  given: KnownStore,
-  isEmpty: boolean,
-): string | undefined {
-  const { remembered: recorded } = view;
-  if (isEmpty && recorded !== undefined && hasWandered(recorded, given)) {
-    throw mismatch(
-      `the store's path '${given.relativePath}' now leads to ${given.path}, which is empty, but ` +
-        `the data were in ${recorded.path}. Write \`store: '${given.kind}'\`, which moves them ` +
-        `into ${view.data}, or give their full path. To start empty, delete ` +
-        recordFile(view.data),
-    );
-  }
-  if (view.isMissing) return isEmpty ? lossWarning(view, given) : undefined;
-  const current = currentStore(view);
-  if (current === undefined || isSameStore(current, given)) return undefined;
-  if (given.isFromFunction === true) {
-    if (isEmpty && view.record.store !== undefined) throw needsCopy(view, current);
+/** Returns a warning if a program gives a store with data, beside another that has data too. */
+export function otherDataWarning(view: DirectoryView, given: KnownStore): string | undefined {
+  const current = view.isEmpty ? undefined : currentStore(view);
+  if (current === undefined || isSameStore(current, given) || given.isFromFunction)
     return undefined;
-  }
-  const fact = `this service now uses ${describeStore(given)}${isEmpty ? ', which is empty' : ''}`;
+  const fact = `this service now uses ${describeStore(given)}`;
   return `${fact}. Other data remain in ${describeStore(current)}: see ${MANUAL}`;
-}
-
-/** Returns the warning for a store that is empty, although the directory has had data. */
-export function lossWarning({ data, remembered: store }: DirectoryView, used: KnownStore): string {
-  const former = store ? describeStore(store) : `the last store of ${data}`;
-  const next = store && isSameStore(store, used) ? 'it' : describeStore(used);
-  const fact = `${former} is missing or empty, so this service uses ${next} without those data`;
-  return `${fact}. If they are elsewhere, stop it, and see ${MANUAL}`;
-}
-
-export function datesWarning({ data, inside }: DirectoryView): string {
-  const fact = `the dates of the files in ${data} suggest that it was copied, or had another store`;
-  const used = `This service has the data of ${describeStore(inside[0]!)}`;
-  return `${fact}. ${used}. If \`store\` was an instance with other data before, see ${MANUAL}`;
 }
 
 /**
@@ -178,22 +193,41 @@ function hasWandered(before: KnownStore, now: KnownStore): boolean {
   return isSameOption && now.relativePath !== undefined && now.path !== before.path;
 }
 
-function unknownStore(data: string, traces: readonly string[]): HoldfastError {
-  return mismatch(
+function unknownStore(data: string, traces: readonly string[]): string {
+  return (
     `${data} does not show which store this service last used. Start it once with its former ` +
-      'instance as `store`, with the full path of its data, and then name the new store. To go ' +
-      `on without those data, stop it, and move these out of that directory: ${traces.join(', ')}`,
+    'instance as `store`, with the full path of its data, and then name the new store. To go ' +
+    `on without those data, stop it, and move these out of that directory: ${traces.join(', ')}`
   );
 }
 
-function needsCopy({ data, remembered }: DirectoryView, current: KnownStore): HoldfastError {
-  const remedy = remembered ? `delete ${recordFile(data)}` : 'move that store away';
-  return mismatch(
+function lostStore(view: DirectoryView, given?: KnownStore): string {
+  const former = currentStore(view) ?? given;
+  const store = former === undefined ? 'its store' : describeStore(former);
+  return (
+    `a node has run on ${view.data}, but ${store} is missing or empty. Put it back, or restore a ` +
+    `backup into a new folder. To begin without those data, empty the folder ${view.data}`
+  );
+}
+
+function hiddenStore(view: DirectoryView, current: KnownStore, given: KnownStore): string {
+  const move =
+    given.path && current.path ? `Write \`store: '${given.kind}'\` to move them, or copy` : 'Copy';
+  return (
+    `${describeStore(given)} is empty, and the data are in ${describeStore(current)}. ${move} ` +
+    `them as in ${MANUAL}. To begin without them, ${toForget(view)}`
+  );
+}
+
+function needsCopy(view: DirectoryView, current: KnownStore): string {
+  return (
     `the data are in ${describeStore(current)}, and not in the store of the function \`store\`: ` +
-      `copy them as in ${MANUAL}. To go on without that copy, ${remedy}`,
+    `copy them as in ${MANUAL}. To go on without that copy, ${toForget(view)}`
   );
 }
 
-function mismatch(message: string): HoldfastError {
-  return new HoldfastError('configuration-mismatch', message);
+/** Says how to drop the current store. An earlier one inside the directory then counts again. */
+function toForget({ data, inside, remembered }: DirectoryView): string {
+  const hasEarlier = remembered !== undefined && inside.length > 0;
+  return hasEarlier ? `delete ${recordFile(data)}` : `empty the folder ${data}`;
 }

@@ -14,14 +14,26 @@ const WARNING_INTERVAL_MS = 60_000;
 /** When the last warning was emitted, by the name of the callback. The names are a fixed set. */
 const warnedAtMs = new Map<string, number>();
 
+/** The async context in which it is created. */
+export class AsyncScope extends AsyncResource {
+  constructor() {
+    super('Holdfast');
+  }
+
+  /** It keeps nothing alive. Leak detectors ask for that, such as Jest's `--detectOpenHandles`. */
+  hasRef(): boolean {
+    return false;
+  }
+}
+
 /**
  * Makes `call` run in the present async context, instead of that of whichever request triggers it.
  * Each call gets a scope of its own, so that one's `enterWith` does not reach the next.
  */
 export function bindContext<A extends unknown[], R>(call: (...args: A) => R): (...args: A) => R {
-  const scope = new AsyncResource('Holdfast');
+  const scope = new AsyncScope();
   return (...args) =>
-    scope.runInAsyncScope(() => new AsyncResource('Holdfast').runInAsyncScope(call, null, ...args));
+    scope.runInAsyncScope(() => new AsyncScope().runInAsyncScope(call, null, ...args));
 }
 
 /** Aborts a signal outside of any request, since its listeners may belong to other ones. */

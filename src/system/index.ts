@@ -1,7 +1,14 @@
 /** The clock and the timers of this machine, and guarded calls of the user's callbacks. */
 export { checkOnRead, onAbort } from './abort.ts';
 export { Alarms, alarms, MAX_TIMER_MS } from './alarms.ts';
-export { abortDetached, bindContext, callGuarded, publishGuarded, unawaited } from './callbacks.ts';
+export {
+  abortDetached,
+  AsyncScope,
+  bindContext,
+  callGuarded,
+  publishGuarded,
+  unawaited,
+} from './callbacks.ts';
 export { type ClockSources, MachineClock, machineClock } from './machine-clock.ts';
 export { elapsedMs, readClocks, type ClockReading } from './clock-reading.ts';
 export { liveHeap, processMemory, usedHeapBytes, type ProcessMemory } from './process-memory.ts';

@@ -52,8 +52,8 @@ function isFullCollection({ detail }: PerformanceEntry & { detail?: unknown }): 
 
 /**
  * Returns the size limit of V8's old space. V8 reports only a total limit, which includes the young
- * generation. By default the young generation takes 48 MiB in Node.js 20, 192 in 24 and 96 in 26,
- * even with a small `--max-old-space-size`. On machines with little memory, it takes less.
+ * generation. By default the young generation takes 96 MiB, even with a small
+ * `--max-old-space-size`. On machines with little memory, it takes less.
  */
 function oldSpaceBytes(): number {
   const limit = getHeapStatistics().heap_size_limit;

@@ -5,10 +5,9 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { HoldfastError, printable } from '../base/index.ts';
-import { warnOnce } from './warnings.ts';
 
 /** A path that was probably not meant literally. */
-export interface SuspectPath {
+interface SuspectPath {
   /** What is suspect, as text for a message, such as `'~/data' begins with ~`. */
   readonly description: string;
   /** The path as a shell would have expanded it; undefined if that is unknown. */
@@ -55,7 +54,7 @@ function valueOf(reference: string): string | undefined {
  * Describes the shell syntax in a path, and the path probably meant. Returns undefined for an
  * ordinary path.
  */
-export function findShellSyntax(path: string): SuspectPath | undefined {
+function findShellSyntax(path: string): SuspectPath | undefined {
   const causes = new Set<string>();
   let isKnown = true;
   let meant = path;
@@ -76,24 +75,22 @@ export function findShellSyntax(path: string): SuspectPath | undefined {
 }
 
 /**
- * Returns `path` expanded as a shell would have done it, or undefined if that is impossible here.
- * If a file with the unexpanded name exists, returns that name instead, with a warning.
+ * Returns `path` expanded as a shell would have done it, or as it is if only that exists.
  * @param origin where the path comes from, such as `--data` or `node.yaml:7`
+ * @throws HoldfastError `invalid-argument` if it cannot be expanded, or may mean two places
  */
-export function expandPath(
-  origin: string,
-  path: string,
-  warn: (text: string) => void,
-): string | undefined {
+export function expandPath(origin: string, path: string): string {
   const suspect = findShellSyntax(path);
   if (suspect === undefined) return path;
   const { description, meant, isLiteral } = suspect;
-  if (!isLiteral) return meant;
-  const other = meant === undefined ? '' : `, and not '${printable(meant)}'`;
-  warn(
-    `${origin}: ${description}, but a file or directory of that name exists: it is used${other}`,
-  );
-  return path;
+  const subject = `${origin}: ${description}`;
+  if (!isLiteral) {
+    if (meant !== undefined) return meant;
+    const remedy = 'write the plain path (such a name is taken literally only if it exists)';
+    throw invalid(`${subject}, which cannot be resolved here: ${remedy}`);
+  }
+  if (meant === undefined || (existsSync(path) && !existsSync(meant))) return path;
+  throw ambiguous(subject, path, meant);
 }
 
 /** The path up to the end of its last part that a rule matches. */
@@ -105,23 +102,34 @@ function suspectPrefixOf(path: string): string {
 }
 
 /**
- * Checks a path option of the library, which takes paths literally, as `node:fs` does. Emits a
- * warning if the path seems to rely on shell expansion.
- *
- * @throws HoldfastError `invalid-argument` if the literal path is missing, and the expanded one
- * exists
+ * Checks a path option of the library, which takes paths literally, as `node:fs` does.
+ * @throws HoldfastError `invalid-argument` if the part with shell syntax does not exist as written,
+ * or the expanded path exists too
  */
 export function checkPath(option: string, path: unknown): void {
-  const suspect = typeof path === 'string' ? findShellSyntax(path) : undefined;
+  if (typeof path !== 'string') return;
+  const suspect = findShellSyntax(path);
   if (suspect === undefined) return;
   const { description, meant, isLiteral } = suspect;
-  const rule = `${option}: ${description}, and paths are taken literally`;
-  if (meant !== undefined && existsSync(meant)) {
-    const text = `${rule}; did you mean '${printable(meant)}', which exists?`;
-    if (!isLiteral) throw new HoldfastError('invalid-argument', text);
-    warnOnce('HOLDFAST_LITERAL_PATH', text);
-  } else if (!isLiteral) {
-    const remedy = 'it is used as written. If you meant another path, pass that in full';
-    warnOnce('HOLDFAST_LITERAL_PATH', `${rule}: ${remedy}`);
+  const subject = `${option}: ${description}`;
+  const isMeantThere = meant !== undefined && existsSync(meant);
+  if (isLiteral) {
+    if (isMeantThere) throw ambiguous(subject, path, meant);
+    return;
   }
+  const remedy = isMeantThere
+    ? `did you mean '${printable(meant)}', which exists?`
+    : `pass the plain path, or first create '${printable(suspectPrefixOf(path))}' if you mean it`;
+  throw invalid(`${subject}, and paths are taken literally; ${remedy}`);
+}
+
+function ambiguous(subject: string, path: string, meant: string): HoldfastError {
+  const literal = printable(suspectPrefixOf(path));
+  const cause = `and may mean '${printable(meant)}', but '${literal}' exists under that very name`;
+  const remedy = `write the plain path, after renaming '${literal}' if you mean that`;
+  return invalid(`${subject}, ${cause}: ${remedy}`);
+}
+
+function invalid(message: string): HoldfastError {
+  return new HoldfastError('invalid-argument', message);
 }

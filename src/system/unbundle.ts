@@ -4,13 +4,8 @@
  * user's file import the modules too, because `instanceof` fails between the two copies.
  */
 import { existsSync } from 'node:fs';
-import Module from 'node:module';
-import { fileURLToPath } from 'node:url';
+import { registerHooks } from 'node:module';
 import { PACKAGE_ENTRIES } from './package-entries.ts';
-
-type Resolve = (specifier: string, context: object) => { readonly url: string };
-/** The URL of the module that replaces each entry of the bundle. */
-type Redirects = Readonly<Record<string, string>>;
 
 let isRedirected = false;
 
@@ -29,31 +24,10 @@ export function unbundleImports(): void {
       dist.href + module,
     ]),
   );
-  const { registerHooks } = Module as { readonly registerHooks?: (hooks: object) => unknown };
-  if (registerHooks === undefined) return redirectWithoutSyncHooks(redirects);
   registerHooks({
-    resolve: (specifier: string, context: object, next: Resolve) => {
+    resolve(specifier, context, next) {
       const found = next(specifier, context);
       return { ...found, url: redirects[found.url] ?? found.url };
     },
   });
-}
-
-/**
- * Redirects imports on Node.js 20, which has only off-thread module hooks. `require` does not call
- * those, so its cache is filled instead.
- */
-function redirectWithoutSyncHooks(redirects: Redirects): void {
-  const hook = `const redirects = ${JSON.stringify(redirects)};
-export async function resolve(specifier, context, next) {
-  const found = await next(specifier, context);
-  return { ...found, url: redirects[found.url] ?? found.url };
-}`;
-  Module.register(`data:text/javascript,${encodeURIComponent(hook)}`);
-  const require = Module.createRequire(import.meta.url);
-  for (const [entry, module] of Object.entries(redirects)) {
-    const get = (): unknown => require(fileURLToPath(module));
-    const cached = Object.assign(new Module(entry), { loaded: true });
-    require.cache[fileURLToPath(entry)] = Object.defineProperty(cached, 'exports', { get });
-  }
 }

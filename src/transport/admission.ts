@@ -3,7 +3,7 @@
  * the node's own check, `admit`.
  */
 import type { NodeId } from '../raft/index.ts';
-import type { Rejection } from '../wire/index.ts';
+import { isTooOld, tooOld, type Rejection } from '../wire/index.ts';
 import type { PeerIdentity } from './contract.ts';
 
 export interface AdmissionQuestion {
@@ -34,6 +34,8 @@ export function checkPeer(question: AdmissionQuestion): Rejection | undefined {
     const remedy = "check the nodes' peer addresses and data directories";
     return { code: 'wrong-cluster', reason: `${reason}: ${remedy}` };
   }
+  const { release } = peer.release;
+  if (isTooOld(release)) return tooOld(`'${peer.id}'`, release);
   if (peer.id === own.id) {
     // The peer has this node's id, so it is rejected in any case. Still call `admit`, because this
     // node may have to abort its own start.

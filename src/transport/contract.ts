@@ -49,9 +49,9 @@ export interface StartIdentity {
   readonly promisedMs: number;
   /**
    * The election timeout configured on this node. It takes effect once the peers are configured
-   * with the same value. Absent in release 0.2.
+   * with the same value.
    */
-  readonly electionTimeoutMs?: number;
+  readonly electionTimeoutMs: number;
   /**
    * What the initial members must agree on before they bootstrap, as this node has stored it: a
    * `BootstrapAgreement` as text, or '' for none.
@@ -105,11 +105,9 @@ export interface PeerIdentity extends Credentials {
   readonly configuration: string;
   /** The bootstrap record (the metadata of the cluster's first snapshot), if this node has it. */
   readonly founding: SnapshotMeta | undefined;
-  /** Optional, because nodes of release 0.1.0 do not send this part of the identity. */
-  readonly release?: ReleaseIdentity;
-  /** Optional, because nodes of release 0.1.0 do not send this part of the identity. */
-  readonly start?: StartIdentity;
-  /** The node's memory for the replicated state. Absent if it has no limit, as in release 0.1.0. */
+  readonly release: ReleaseIdentity;
+  readonly start: StartIdentity;
+  /** The node's memory for the replicated state. Absent if it has no limit. */
   readonly stateBudget?: StateBudget | undefined;
   /** A lower budget in the heap, which holds only while this process runs with a full one. */
   readonly heapCapBytes?: number | undefined;
@@ -165,8 +163,7 @@ export interface StateHash {
 
 /**
  * The response to a query about a replica's state at the log index of a comparison. If there is no
- * result, `problem` holds the reason. It is sent only to the member that asked, since releases up
- * to 0.2 do not know this message.
+ * result, `problem` holds the reason. It is sent only to the member that asked.
  */
 export interface StateDetail {
   readonly type: 'stateDetail';
@@ -181,8 +178,8 @@ export interface StateDetail {
 /**
  * Finds a successor for a leader whose state is suspect (see `StateMachine.isSuspect`). The leader
  * sends it to ask for a voter that has applied `index` and is not suspect. Such a voter responds
- * with `isOffer` set. No state is suspect below cluster level 4, so older releases never receive
- * this message. From level 5 on, a follower sends it to the leader: see `StateRepair`.
+ * with `isOffer` set. No state is suspect below cluster level 4. From level 5 on, a follower sends
+ * it to the leader: see `StateRepair`.
  */
 export interface ReliefMessage {
   readonly type: 'relief';
@@ -192,7 +189,7 @@ export interface ReliefMessage {
   readonly isOffer: boolean;
 }
 
-/** A busy node sends this to all peers, several times a second. Releases before 0.8.0 ignore it. */
+/** A busy node sends this to all peers, several times a second. */
 export interface BusyMessage {
   readonly type: 'busy';
   readonly from: NodeId;

@@ -7,11 +7,9 @@ import type { PeerIdentity } from './contract.ts';
 
 /**
  * Whether two identities have the same node and store id, but come from different process starts.
- * Always false for release 0.1.0, which sends no start id.
  */
 export function isSameStore(a: PeerIdentity, b: PeerIdentity): boolean {
-  if (a.id !== b.id || a.storeId !== b.storeId) return false;
-  return a.start !== undefined && b.start !== undefined && a.start.startId !== b.start.startId;
+  return a.id === b.id && a.storeId === b.storeId && a.start.startId !== b.start.startId;
 }
 
 /** Returns the rejection for the duplicate process, which has to stop. */

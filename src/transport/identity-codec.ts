@@ -1,7 +1,6 @@
 /** Encodes the identity of a peer, which is sent in the hello and in its response. */
 import { ByteReader, ByteWriter, FieldReader, FieldWriter, FIRST_LEVEL } from '../base/index.ts';
 import type { NodeId, SnapshotMeta } from '../raft/index.ts';
-import { FIRST_PROTOCOL_VERSION, PROTOCOL_VERSION } from '../wire/index.ts';
 import type {
   PeerIdentity,
   ReleaseIdentity,
@@ -13,7 +12,7 @@ import type {
 import { readCredentials, writeCredentials } from './credentials.ts';
 import { readSnapshotMeta, writeSnapshotMeta } from './snapshot-meta-codec.ts';
 
-/** The field numbers of an encoded identity, used from protocol version 4 on. */
+/** The field numbers of an encoded identity. */
 const Field = {
   id: 1,
   clusterName: 2,
@@ -45,12 +44,7 @@ const Field = {
   date: 35,
 } as const;
 
-/** Encodes an identity in the format of `version`, the connection's protocol version. */
-export function encodeIdentity(
-  identity: PeerIdentity,
-  version: number = PROTOCOL_VERSION,
-): Uint8Array {
-  if (version === FIRST_PROTOCOL_VERSION) return encodeFirst(identity);
+export function encodeIdentity(identity: PeerIdentity): Uint8Array {
   const fields = new FieldWriter()
     .text(Field.id, identity.id)
     .text(Field.clusterName, identity.clusterName)
@@ -65,8 +59,8 @@ export function encodeIdentity(
     writeSnapshotMeta(writer, bootstrap);
     fields.bytes(Field.founding, writer.finish());
   }
-  if (release !== undefined) writeRelease(fields, release);
-  if (start !== undefined) writeStart(fields, start);
+  writeRelease(fields, release);
+  writeStart(fields, start);
   if (stateBudget !== undefined) {
     fields.number(Field.stateHeapBytes, stateBudget.heapBytes);
     fields.number(Field.stateTotalBytes, stateBudget.totalBytes);
@@ -103,18 +97,14 @@ function writeStart(fields: FieldWriter, start: StartIdentity): void {
   writePosition(position, start.position);
   fields.bytes(Field.position, position.finish()).number(Field.firstIndex, start.firstIndex);
   const { listenerStoreId, electionTimeoutMs } = start;
-  if (electionTimeoutMs !== undefined) fields.number(Field.electionTimeoutMs, electionTimeoutMs);
+  fields.number(Field.electionTimeoutMs, electionTimeoutMs);
   if (listenerStoreId !== undefined) fields.text(Field.listenerStoreId, listenerStoreId);
 }
 
 /** @throws MalformedBytesError */
-export function decodeIdentity(
-  bytes: Uint8Array,
-  version: number = PROTOCOL_VERSION,
-): PeerIdentity {
-  if (version === FIRST_PROTOCOL_VERSION) return decodeFirst(bytes);
+export function decodeIdentity(bytes: Uint8Array): PeerIdentity {
   const fields = new FieldReader(bytes);
-  const identity = {
+  return {
     id: fields.text(Field.id) as NodeId,
     clusterName: fields.text(Field.clusterName),
     clusterId: fields.text(Field.clusterId),
@@ -124,11 +114,8 @@ export function decodeIdentity(
     configuration: fields.text(Field.configuration),
     founding: readBootstrap(fields),
     ...readCredentials(fields),
-  };
-  return {
-    ...identity,
-    ...(fields.has(Field.release) ? { release: readRelease(fields) } : {}),
-    ...(fields.has(Field.startId) ? { start: readStart(fields) } : {}),
+    release: readRelease(fields),
+    start: readStart(fields),
     ...(fields.has(Field.stateHeapBytes) ? { stateBudget: readStateBudget(fields) } : {}),
     ...(fields.has(Field.givenSkips) ? { skips: readSkips(fields) } : {}),
     ...(fields.has(Field.heapCap) ? { heapCapBytes: fields.number(Field.heapCap) } : {}),
@@ -186,9 +173,7 @@ function readStart(fields: FieldReader): StartIdentity {
     listenerStoreId: fields.has(Field.listenerStoreId)
       ? fields.text(Field.listenerStoreId)
       : undefined,
-    ...(fields.has(Field.electionTimeoutMs)
-      ? { electionTimeoutMs: fields.number(Field.electionTimeoutMs) }
-      : {}),
+    electionTimeoutMs: fields.number(Field.electionTimeoutMs),
   };
 }
 
@@ -200,30 +185,4 @@ function readStateBudget(fields: FieldReader): StateBudget {
 function readSkips(fields: FieldReader): SkipIdentity {
   const tokensIn = (field: number): string[] => fields.text(field).split(',').filter(Boolean);
   return { given: tokensIn(Field.givenSkips), pending: tokensIn(Field.pendingSkips) };
-}
-
-/** Encodes an identity in the fixed layout of release 0.1.0, which cannot carry newer fields. */
-function encodeFirst(identity: PeerIdentity): Uint8Array {
-  const writer = new ByteWriter().text(identity.id).text(identity.clusterName);
-  writer.text(identity.clusterId).text(identity.storeId).text(identity.address);
-  writer.text(identity.foundingPeers).text(identity.configuration);
-  writer.boolean(identity.founding !== undefined);
-  if (identity.founding !== undefined) writeSnapshotMeta(writer, identity.founding);
-  return writer.finish();
-}
-
-function decodeFirst(bytes: Uint8Array): PeerIdentity {
-  const reader = new ByteReader(bytes);
-  const identity = {
-    id: reader.text() as NodeId,
-    clusterName: reader.text(),
-    clusterId: reader.text(),
-    storeId: reader.text(),
-    address: reader.text(),
-    foundingPeers: reader.text(),
-    configuration: reader.text(),
-    founding: reader.boolean() ? readSnapshotMeta(reader) : undefined,
-  };
-  reader.end();
-  return identity;
 }

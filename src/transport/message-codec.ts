@@ -4,13 +4,7 @@
  * frame's tail, as the records of the entry codec, checksums included.
  */
 import { ByteReader, MalformedBytesError } from '../base/index.ts';
-import {
-  FIRST_FREE_KIND,
-  FIRST_PROTOCOL_VERSION,
-  PROTOCOL_VERSION,
-  type Frame,
-  type FrameTarget,
-} from '../wire/index.ts';
+import { FIRST_FREE_KIND, type Frame, type FrameTarget } from '../wire/index.ts';
 import type { PeerMessage } from './contract.ts';
 import {
   MESSAGE_FIELDS,
@@ -27,16 +21,12 @@ const FIELDS_BY_KIND: readonly MessageFields<PeerMessage>[] = Object.values(MESS
  * Writes the message as one frame; large payloads and entry records are not copied. Returns the
  * frame's size, or 0 when it exceeds the target's limit and was left out.
  */
-export function encodePeerMessage(
-  frames: FrameTarget,
-  message: PeerMessage,
-  version: number = PROTOCOL_VERSION,
-): number {
+export function encodePeerMessage(frames: FrameTarget, message: PeerMessage): number {
   // The cast is safe: TypeScript cannot see that the table's entry matches `message.type`.
   const fields = MESSAGE_FIELDS[message.type] as MessageFields<PeerMessage>;
   const writer = frames.begin();
-  fields.write(writer, message, version);
-  if (fields.payload !== undefined) writeBeforePayload(writer, version);
+  fields.write(writer, message);
+  if (fields.payload !== undefined) writeBeforePayload(writer);
   return frames.end(
     FIRST_FREE_KIND + fields.kind,
     fields.payload?.(message),
@@ -45,23 +35,19 @@ export function encodePeerMessage(
 }
 
 /**
- * Decodes the message in a frame. Its byte fields are views into the frame, not copies. From
- * protocol version 4 on, unknown fields are skipped and an unknown frame kind returns undefined,
- * since a later release may have added them.
+ * Decodes the message in a frame. Its byte fields are views into the frame, not copies. Unknown
+ * fields are skipped and an unknown frame kind returns undefined, since a later release may have
+ * added them.
  * @throws MalformedBytesError for anything else that `encodePeerMessage` could not have written
  */
 export function decodePeerMessage(frame: Frame, envelope: Envelope): PeerMessage | undefined {
   const fields = FIELDS_BY_KIND[frame.kind - FIRST_FREE_KIND];
-  const isStrict = envelope.version === FIRST_PROTOCOL_VERSION;
   if (fields === undefined) {
-    if (!isStrict && frame.kind >= FIRST_FREE_KIND) return undefined;
+    if (frame.kind >= FIRST_FREE_KIND) return undefined;
     throw new MalformedBytesError(`frame of unknown kind ${frame.kind}`);
   }
   if (frame.tail.length > 0 && fields.tail === undefined) {
     throw new MalformedBytesError(`frame of kind ${frame.kind} must not have a trailing payload`);
   }
-  const reader = new ByteReader(frame.head);
-  const message = fields.read(reader, envelope, frame.tail);
-  if (isStrict) reader.end();
-  return message;
+  return fields.read(new ByteReader(frame.head), envelope, frame.tail);
 }

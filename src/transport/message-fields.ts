@@ -3,15 +3,12 @@ import { MalformedBytesError, type ByteReader, type ByteWriter } from '../base/i
 import { decodeRecords, encodeRecords, recordRuns } from '../log-store/index.ts';
 import type { AppendResponse, Entry, LogIndex, NodeId, Term } from '../raft/index.ts';
 import type { ForwardRequest, ForwardResponse, PeerMessage } from './contract.ts';
-import { FIRST_PROTOCOL_VERSION } from '../wire/index.ts';
 import { readSnapshotMeta, writeSnapshotMeta } from './snapshot-meta-codec.ts';
 
 /** The sender and receiver of a message. They are known from the handshake, and not encoded. */
 export interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
-  /** The protocol version of the connection. */
-  readonly version: number;
 }
 
 export interface MessageFields<M extends PeerMessage> {
@@ -19,8 +16,7 @@ export interface MessageFields<M extends PeerMessage> {
    * The frame kind, as an offset from `FIRST_FREE_KIND`. It is on the wire: never reuse a number.
    */
   readonly kind: number;
-  /** Writes the message's fields. `version` is the protocol version of the connection. */
-  write(writer: ByteWriter, message: M, version: number): void;
+  write(writer: ByteWriter, message: M): void;
   /**
    * Returns the bytes that follow the fields in the frame's head. Large payloads are not copied.
    */
@@ -49,45 +45,35 @@ function readIndex(reader: ByteReader): LogIndex {
   return reader.varint() as LogIndex;
 }
 
-/** Whether this protocol version allows extra fields in a message. The first version does not. */
-function allowsExtraFields(version: number): boolean {
-  return version > FIRST_PROTOCOL_VERSION;
-}
-
-/** Whether an optional trailing field follows. Senders of an older release omit such fields. */
-function hasMore(reader: ByteReader, version: number): boolean {
-  return allowsExtraFields(version) && reader.remaining > 0;
-}
-
-function readApplied(reader: ByteReader, version: number): { readonly applied?: LogIndex } {
-  return hasMore(reader, version) ? { applied: readIndex(reader) } : {};
+function readApplied(reader: ByteReader): { readonly applied?: LogIndex } {
+  return reader.remaining > 0 ? { applied: readIndex(reader) } : {};
 }
 
 /**
- * From protocol version 4 on, writes the length (now 0) of an extension area before the payload. A
- * later release can add fields there, and this release skips them.
+ * Writes the length (now 0) of an extension area before the payload. A later release can add fields
+ * there, and this release skips them.
  */
-export function writeBeforePayload(writer: ByteWriter, version: number): void {
-  if (allowsExtraFields(version)) writer.varint(0);
+export function writeBeforePayload(writer: ByteWriter): void {
+  writer.varint(0);
 }
 
-function readPayload(reader: ByteReader, version: number): Uint8Array {
-  if (allowsExtraFields(version)) reader.skipBytes();
+function readPayload(reader: ByteReader): Uint8Array {
+  reader.skipBytes();
   return reader.raw(reader.remaining);
 }
 
 export const MESSAGE_FIELDS: FieldsOfEveryType = {
   preVoteRequest: {
     kind: 0,
-    write(writer, { term, lastIndex, lastTerm, behind }, version) {
+    write(writer, { term, lastIndex, lastTerm, behind }) {
       writer.varint(term).varint(lastIndex).varint(lastTerm);
-      if (behind === true && allowsExtraFields(version)) writer.boolean(behind);
+      if (behind === true) writer.boolean(behind);
     },
-    read(reader, { from, to, version }) {
+    read(reader, { from, to }) {
       const term = readTerm(reader);
       const lastIndex = readIndex(reader);
       const lastTerm = readTerm(reader);
-      const behind = hasMore(reader, version) && reader.boolean();
+      const behind = reader.remaining > 0 && reader.boolean();
       const type = 'preVoteRequest';
       return { type, from, to, term, lastIndex, lastTerm, ...(behind && { behind }) };
     },
@@ -148,7 +134,7 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
   },
   appendResponse: {
     kind: 5,
-    write(writer, { term, round, prevIndex, result, applied, unobserved }, version) {
+    write(writer, { term, round, prevIndex, result, applied, unobserved }) {
       writer
         .varint(term)
         .varint(round)
@@ -156,11 +142,11 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
         .boolean(result.type === 'accepted');
       if (result.type === 'accepted') writer.varint(result.matchIndex);
       else writer.varint(result.hintIndex).varint(result.hintTerm);
-      if (applied === undefined || !allowsExtraFields(version)) return;
+      if (applied === undefined) return;
       writer.varint(applied);
       if (unobserved === true) writer.boolean(unobserved);
     },
-    read(reader, { from, to, version }) {
+    read(reader, { from, to }) {
       const term = readTerm(reader);
       const round = reader.varint();
       const prevIndex = readIndex(reader);
@@ -170,8 +156,8 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
         ? { type: 'accepted', matchIndex: index }
         : { type: 'rejected', hintIndex: index, hintTerm: readTerm(reader) };
       const type = 'appendResponse';
-      const applied = readApplied(reader, version);
-      const unobserved = hasMore(reader, version) && reader.boolean();
+      const applied = readApplied(reader);
+      const unobserved = reader.remaining > 0 && reader.boolean();
       return {
         type,
         from,
@@ -198,14 +184,14 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
   },
   heartbeatResponse: {
     kind: 7,
-    write(writer, { term, round, applied }, version) {
+    write(writer, { term, round, applied }) {
       writer.varint(term).varint(round);
-      if (applied !== undefined && allowsExtraFields(version)) writer.varint(applied);
+      if (applied !== undefined) writer.varint(applied);
     },
-    read(reader, { from, to, version }) {
+    read(reader, { from, to }) {
       const term = readTerm(reader);
       const round = reader.varint();
-      return { type: 'heartbeatResponse', from, to, term, round, ...readApplied(reader, version) };
+      return { type: 'heartbeatResponse', from, to, term, round, ...readApplied(reader) };
     },
   },
   snapshotChunkRequest: {
@@ -215,12 +201,12 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
       writeSnapshotMeta(writer, snapshot);
     },
     payload: (message) => message.data,
-    read(reader, { from, to, version }) {
+    read(reader, { from, to }) {
       const term = readTerm(reader);
       const offset = reader.varint();
       const last = reader.boolean();
       const snapshot = readSnapshotMeta(reader);
-      const data = readPayload(reader, version);
+      const data = readPayload(reader);
       return { type: 'snapshotChunkRequest', from, to, term, snapshot, offset, data, last };
     },
   },
@@ -240,13 +226,13 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
   },
   timeoutNowRequest: {
     kind: 10,
-    write(writer, { term, informed }, version) {
+    write(writer, { term, informed }) {
       writer.varint(term);
-      if (informed === true && allowsExtraFields(version)) writer.boolean(informed);
+      if (informed === true) writer.boolean(informed);
     },
-    read(reader, { from, to, version }) {
+    read(reader, { from, to }) {
       const term = readTerm(reader);
-      const informed = hasMore(reader, version) && reader.boolean();
+      const informed = reader.remaining > 0 && reader.boolean();
       return { type: 'timeoutNowRequest', from, to, term, ...(informed && { informed }) };
     },
   },
@@ -282,12 +268,12 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
       writer.varint(requestId).u8(FORWARD_KINDS.indexOf(kind));
     },
     payload: (message) => message.payload,
-    read(reader, { from, to, version }) {
+    read(reader, { from, to }) {
       const requestId = reader.varint();
       const code = reader.u8();
       const kind = FORWARD_KINDS[code];
       if (kind === undefined) throw new MalformedBytesError(`unknown request kind ${code}`);
-      const payload = readPayload(reader, version);
+      const payload = readPayload(reader);
       return { type: 'forwardRequest', from, to, requestId, kind, payload };
     },
   },
@@ -298,10 +284,10 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
       if (result.type === 'error') writeForwardError(writer, result);
     },
     payload: ({ result }) => (result.type === 'ok' ? result.payload : undefined),
-    read(reader, { from, to, version }) {
+    read(reader, { from, to }) {
       const requestId = reader.varint();
       const result: ForwardResponse['result'] = reader.boolean()
-        ? { type: 'ok', payload: readPayload(reader, version) }
+        ? { type: 'ok', payload: readPayload(reader) }
         : readForwardError(reader);
       return { type: 'forwardResponse', from, to, requestId, result };
     },
@@ -324,11 +310,11 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
       writer.text(mark).varint(index).text(problem);
     },
     payload: (message) => message.payload,
-    read(reader, { from, to, version }) {
+    read(reader, { from, to }) {
       const mark = reader.text();
       const index = readIndex(reader);
       const problem = reader.text();
-      const payload = readPayload(reader, version);
+      const payload = readPayload(reader);
       return { type: 'stateDetail', from, to, mark, index, problem, payload };
     },
   },

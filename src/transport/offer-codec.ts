@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { MalformedBytesError, oneLine, REPLICA_ROLES, REPLICA_STATES } from '../base/index.ts';
 import { hostOf, MAX_REASON_CHARS } from '../wire/index.ts';
-import { STANCES, type Offer, type OfferResponse } from './offer.ts';
+import type { Offer, OfferResponse } from './offer.ts';
 
 const MAX_NAME_CHARS = 255;
 
@@ -29,6 +29,7 @@ const offerSchema = z.lazy(() =>
     state: z.enum(['up', 'leaving', 'late']),
     stop: z.enum(['draining', 'due']).optional(),
     isSealed: z.boolean().optional(),
+    left: z.array(id).optional(),
     isFilled: z.boolean(),
     hasStoreFailed: z.boolean().optional(),
     release: name,
@@ -38,7 +39,9 @@ const offerSchema = z.lazy(() =>
     listed: z.enum(['no', 'yes', 'fixed']).optional(),
     isLeader: z.boolean().optional(),
     budget: z.object({ heapBytes: count, totalBytes: count }).optional(),
+    stage: z.enum(['production', 'test']).optional(),
     abandon: name.optional(),
+    init: z.boolean().optional(),
   }),
 );
 
@@ -83,7 +86,7 @@ const responseSchema = z.lazy(() =>
       })
       .optional(),
     leader: address.optional(),
-    stance: z.enum(STANCES).catch('manual').optional(),
+    waitsFor: reason.optional(),
   }),
 );
 

@@ -11,7 +11,7 @@ export type Listed = 'no' | 'yes' | 'fixed';
 
 /**
  * A replica's announcement of itself and its state. It is sent to the leader, or to any replica
- * while the sender knows no leader. Release 0.4.0 sends none of the fields from `listed` on.
+ * while the sender knows no leader.
  */
 export interface Offer {
   readonly id: string;
@@ -34,6 +34,8 @@ export interface Offer {
   readonly stop?: 'draining' | 'due' | undefined;
   /** Whether the replica has followed `Placement.closing`. */
   readonly isSealed?: boolean | undefined;
+  /** From a leaving replica that has led: the replicas that it has seen leave. */
+  readonly left?: readonly string[] | undefined;
   /** Whether the replica runs a node that has caught up with the committed log. */
   readonly isFilled: boolean;
   /** Whether the replica's node cannot write to its store, as with a full disk. */
@@ -46,13 +48,17 @@ export interface Offer {
   readonly listed?: Listed | undefined;
   /** Whether the replica leads, and only looks for other clusters. */
   readonly isLeader?: boolean | undefined;
+  /** Absent in development, and from release 0.8.0. Production admits no test. */
+  readonly stage?: 'production' | 'test' | undefined;
   /** The memory that the replica has for the state. */
   readonly budget?: StateBudget | undefined;
   /**
-   * Present if the sender is the command `recover`, and no replica. With the id of the recipient's
+   * Present if the sender is an operator's command, and no replica. With the id of the recipient's
    * cluster, the recipient replaces that cluster by a new one. With '' it only responds.
    */
   readonly abandon?: string | undefined;
+  /** Whether that command is `init`, which lets a recipient without a cluster bootstrap one. */
+  readonly init?: boolean | undefined;
 }
 
 /** The leader's decision about the replica that made an offer. */
@@ -89,7 +95,7 @@ export interface NodePosition {
   /** The term and the index of its last log entry. */
   readonly lastTerm: number;
   readonly lastIndex: number;
-  /** The id of its store. Release 0.5.0 sends neither this nor `electorates`. */
+  /** The id of its store. */
   readonly storeId?: string | undefined;
   /** The sets of voters, of each of which an election needs a majority. Absent on a leader. */
   readonly electorates?: readonly (readonly Voter[])[] | undefined;
@@ -101,17 +107,6 @@ export interface Voter {
   readonly storeId: string;
 }
 
-/**
- * What a replica does if its cluster has lost the majority for good.
- * - `continues`: it has every committed entry, and goes on as the only voter.
- * - `recovers`: if it has the newest log, it begins a successor of the cluster.
- * - `abstains`: something keeps it from either, so the others must not wait for it.
- * - `manual`: its options leave the decision to a person.
- */
-export const STANCES = ['continues', 'recovers', 'abstains', 'manual'] as const;
-export type Stance = (typeof STANCES)[number];
-
-/** Release 0.4.0 sends none of the fields after `placement`. */
 export interface OfferResponse {
   readonly id: string;
   readonly address: string;
@@ -132,13 +127,14 @@ export interface OfferResponse {
   readonly startId?: string | undefined;
   /** Whether the responder's discovery has listed the sender since the sender's start. */
   readonly listsSender?: boolean | undefined;
-  /** Whether the responder would bootstrap: `create` allows it, and it does not abstain. */
+  /** Whether the responder may bootstrap, since `holdfast init` has asked it to. */
   readonly mayCreate?: boolean | undefined;
   /** Absent if the responder has no data. */
   readonly node?: NodePosition | undefined;
-  /** The address of the leader that the responder knows. Release 0.5.0 sends neither of these. */
+  /** The address of the leader that the responder knows. */
   readonly leader?: string | undefined;
-  readonly stance?: Stance | undefined;
+  /** Why the responder is not ready. Only an operator's command gets it. */
+  readonly waitsFor?: string | undefined;
 }
 
 /** Why an offer got no response. */

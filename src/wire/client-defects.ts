@@ -1,7 +1,7 @@
 /** Finds the causes of a failed handshake in a client's own keys and certificates. */
 import { dateNow } from '../system/index.ts';
 import { missingIssuer } from './certificate-expiry.ts';
-import { certificatesIn, damageIn, ignoredIn, readTls, type TlsInput } from './pem.ts';
+import { certificatesIn, ignoredIn, readTls, type TlsInput } from './pem.ts';
 import { permitsRole } from './secure-context.ts';
 
 /** Returns a message for each defect. None proves a failure, since nodes may trust other CAs. */
@@ -15,7 +15,7 @@ export function clientDefects(given: TlsInput): string[] {
   );
   const issuer = own && ca && missingIssuer(cert, ca);
   return [
-    given.ca && (damageIn('ca', given.ca) ?? ignoredIn('ca', given.ca)),
+    given.ca && ignoredIn('ca', given.ca),
     ...expired,
     own &&
       !permitsRole(own, 'client') &&

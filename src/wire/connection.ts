@@ -7,13 +7,15 @@ import {
   decodeHelloReply,
   encodeHello,
   encodeHelloReply,
-  FIRST_PROTOCOL_VERSION,
   HelloReader,
+  PROTOCOL_VERSION,
+  REJECTION_VERSION,
   type Hello,
   type HelloReply,
   type Opening,
   type Rejection,
 } from './hello.ts';
+import { tooOld } from './old-releases.ts';
 
 /** Calls `callback` once, not before `delayMs` has passed; returns a function that cancels it. */
 export type SetTimer = (delayMs: number, callback: () => void) => () => void;
@@ -47,17 +49,9 @@ export type AcceptResult =
   | { readonly type: 'failed'; readonly error: WireError; readonly silent: boolean };
 
 export type HelloResult =
-  | {
-      readonly type: 'accepted';
-      readonly version: number;
-      readonly payload: Uint8Array;
-      readonly decoder: FrameDecoder;
-    }
-  /**
-   * The other side rejected the hello, and the socket is closed. `version` is the protocol version
-   * of its response: see `otherVersion`.
-   */
-  | ({ readonly type: 'refused'; readonly version: number } & Rejection)
+  | { readonly type: 'accepted'; readonly payload: Uint8Array; readonly decoder: FrameDecoder }
+  /** The other side rejected the hello, or is too old. The socket is closed. */
+  | ({ readonly type: 'refused' } & Rejection)
   | { readonly type: 'failed'; readonly error: WireError };
 
 type ReadResult =
@@ -166,14 +160,11 @@ export function readHello(
 /** The fields of a hello that are needed to respond to it. */
 export type AcceptedHello = Pick<Hello, 'streamKind' | 'version'>;
 
-/**
- * The value to pass to `rejectHello` when the other side's hello was not read. It selects the
- * oldest protocol version, so that every release can read the rejection.
- */
-export const UNKNOWN_HELLO: AcceptedHello = {
-  streamKind: 'client',
-  version: FIRST_PROTOCOL_VERSION,
-};
+/** The value to pass to `rejectHello` when the other side's hello was not read. */
+export const UNKNOWN_HELLO: AcceptedHello = { streamKind: 'client', version: REJECTION_VERSION };
+
+/** The value to pass for a client's hello that was read. */
+export const CLIENT_HELLO: AcceptedHello = { streamKind: 'client', version: PROTOCOL_VERSION };
 
 /** Accepts the dialer. Frames may follow at once. */
 export function acceptHello(socket: Socket, hello: AcceptedHello, payload: Uint8Array): void {
@@ -202,7 +193,7 @@ export function offerHello(
   options: HandshakeOptions,
   done: (result: HelloResult) => void,
 ): void {
-  const reader = new HelloReader('helloReply', options.maxHelloBytes, hello.version);
+  const reader = new HelloReader('helloReply', options.maxHelloBytes);
   readOpening(socket, reader, options, (result) => {
     const response = result.type === 'opening' ? readResponse(result.opening) : result;
     if (response.type !== 'accepted') socket.on('error', () => undefined).destroy();
@@ -214,23 +205,17 @@ export function offerHello(
 function readResponse(opening: Opening): HelloResult {
   try {
     const reply = decodeHelloReply(opening.frame.head);
-    const { version, decoder } = opening;
-    if (reply.type === 'refused') return { ...reply, version };
-    return { type: 'accepted', version, payload: reply.payload, decoder };
+    // In an older version, a supported release sends only rejections for other reasons.
+    const isOfVersion = reply.type === 'accepted' || reply.code === 'wrong-version';
+    if (opening.version < PROTOCOL_VERSION && isOfVersion) {
+      return { type: 'refused', ...tooOld('the responding node') };
+    }
+    return reply.type === 'refused' ? reply : { ...reply, decoder: opening.decoder };
   } catch (error) {
     if (!(error instanceof MalformedBytesError)) throw error;
     const message = `malformed handshake response: ${error.message}`;
     return { type: 'failed', error: new WireError('unexpected-frame', message) };
   }
-}
-
-/**
- * Returns the older protocol version to reconnect with, if the other side rejected `offered` as too
- * new. Returns undefined for any other result.
- */
-export function otherVersion(offered: number, result: HelloResult): number | undefined {
-  if (result.type !== 'refused' || result.code !== 'wrong-version') return undefined;
-  return result.version < offered ? result.version : undefined;
 }
 
 export interface FrameHandlers {

@@ -10,20 +10,20 @@
  * | 8-  | the dialer: a `hello` frame; the acceptor: a `helloReply` frame |
  *
  * The dialer sends the highest version it supports. The acceptor responds with the highest version
- * that both support, and that one is used. Release 0.1.0 rejects every version but its own: after
- * such a rejection the dialer connects once more, with the version of the rejection.
+ * that both support, and that one is used.
  *
  * The eight bytes and the layout of the reply are the same in every version, so that both sides can
- * read a rejection. From version 4 on, the frames may gain fields, see `FieldWriter`.
+ * read a rejection. The frames may gain fields, see `FieldWriter`.
  */
 import { ByteReader, ByteWriter, oneLine } from '../base/index.ts';
 import { FrameDecoder } from './frame-decoder.ts';
 import { encodeFrame, FrameKind, WireError, type Frame } from './frame.ts';
+import { tooOld } from './old-releases.ts';
 
-/** The highest version this release speaks. */
+/** The version that this release speaks. */
 export const PROTOCOL_VERSION = 4;
-/** The only version that release 0.1.0 speaks. */
-export const FIRST_PROTOCOL_VERSION = 3;
+/** The version of a rejection that is sent before the hello is read. Every release reads it. */
+export const REJECTION_VERSION = 3;
 /** Longest hello accepted. */
 export const MAX_HELLO_BYTES: number = 64 * 1024;
 
@@ -31,13 +31,10 @@ export const MAX_HELLO_BYTES: number = 64 * 1024;
 export type StreamKind =
   /** Messages between nodes. */
   | 'peer'
-  /** Large messages between nodes. Releases 0.1.0 and 0.2.0 send only snapshot chunks here. */
+  /** Large messages between nodes. */
   | 'bulk'
   | 'client'
-  /**
-   * Connections on which replicas that discover each other offer to become members; from release
-   * 0.4.0 on.
-   */
+  /** Connections on which replicas that discover each other offer to become members. */
   | 'offer';
 
 export interface Hello {
@@ -132,20 +129,11 @@ export class HelloReader {
   readonly #wantedKind: number;
   readonly #maxBytes: number;
   readonly #opening = new Uint8Array(OPENING_BYTES);
-  readonly #offered: number;
   #filled = 0;
   #decoder: FrameDecoder | undefined = undefined;
 
-  /**
-   * @param expecting the frame that must come first
-   * @param offered the highest version that may be used
-   */
-  constructor(
-    expecting: 'hello' | 'helloReply',
-    maxBytes: number = MAX_HELLO_BYTES,
-    offered: number = PROTOCOL_VERSION,
-  ) {
-    this.#offered = offered;
+  /** @param expecting the frame that must come first */
+  constructor(expecting: 'hello' | 'helloReply', maxBytes: number = MAX_HELLO_BYTES) {
     this.#wantedKind = FrameKind[expecting];
     this.#maxBytes = maxBytes;
   }
@@ -193,8 +181,11 @@ export class HelloReader {
   #readFixedPart(): Pick<Opening, 'streamKind' | 'version'> {
     const named = this.#opening[4]! | (this.#opening[5]! << 8);
     const isReply = this.#wantedKind === FrameKind.helloReply;
-    if (named < FIRST_PROTOCOL_VERSION || (isReply && named > this.#offered)) {
-      const rule = `supported are ${FIRST_PROTOCOL_VERSION} to ${this.#offered}`;
+    if (!isReply && named < PROTOCOL_VERSION) {
+      throw new WireError('wrong-version', tooOld('the connecting node or client').reason);
+    }
+    if (isReply && (named < REJECTION_VERSION || named > PROTOCOL_VERSION)) {
+      const rule = `supported is ${PROTOCOL_VERSION}`;
       throw new WireError('wrong-version', `protocol version ${named}, ${rule}`);
     }
     const streamKind = STREAM_KINDS[this.#opening[6]! - 1];
@@ -202,6 +193,6 @@ export class HelloReader {
       const found = `${this.#opening[6]}.${this.#opening[7]}`;
       throw new WireError('unknown-stream-kind', `stream kind ${found} is unknown`);
     }
-    return { streamKind, version: Math.min(named, this.#offered) };
+    return { streamKind, version: Math.min(named, PROTOCOL_VERSION) };
   }
 }

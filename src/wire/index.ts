@@ -24,12 +24,12 @@ export { isUnknownName } from './host-cache.ts';
 export * from './host-lookup.ts';
 export * from './join-token.ts';
 export * from './login-token.ts';
+export * from './old-releases.ts';
 export * from './open-socket.ts';
 export * from './outgoing-batch.ts';
 export * from './password-proof.ts';
 export {
   certificatesIn,
-  damageIn,
   ignoredIn,
   pemText,
   readTls,
@@ -39,4 +39,5 @@ export {
 export * from './secret.ts';
 export * from './secure-context.ts';
 export * from './self-handshake.ts';
+export { acceptKey, hasShownKey, newPortKey } from './port-key.ts';
 export * from './socket-path.ts';

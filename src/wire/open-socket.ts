@@ -5,6 +5,7 @@ import { isTls } from './certificate-fault.ts';
 import { formatAddress, type HostAndPort } from './address.ts';
 import { lookupHost } from './host-lookup.ts';
 import type { TlsInput } from './pem.ts';
+import { offerKey } from './port-key.ts';
 import { SECRET_HOST } from './secret-certificates.ts';
 import { isOfSecret, SAME_SECRET } from './secret.ts';
 import { secureOptions } from './secure-context.ts';
@@ -12,8 +13,6 @@ import { withShortPath } from './socket-path.ts';
 
 /** After this much silence the operating system sends TCP keepalive probes. */
 export const KEEP_ALIVE_DELAY_MS = 10_000;
-/** The words by which an error names a slow lookup. */
-export const SLOW_LOOKUP = 'waiting for the DNS lookup';
 
 /** Part of Node.js's error message when the peer closes the connection during the TLS handshake. */
 export const ENDED_EARLY = 'disconnected before secure TLS connection';
@@ -24,19 +23,31 @@ const EACH_ADDRESS = { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 5
 /** The sockets that wait for the addresses of their host. */
 const resolving = new WeakSet<Socket>();
 
-export interface DialTarget extends HostAndPort {
-  /** A Unix socket that leads to this address, which is in another network. */
+/** The errors of handshakes in which the secrets differed, or one side had none. */
+const secretErrors = new WeakSet<Error>();
+
+/** The sockets that have to show a key before they are open. */
+const keys = new WeakMap<Socket, string>();
+
+/** What it takes besides its address to reach the holder of a service's store. */
+export interface HolderRoute {
+  /** A Unix socket that leads to this address, which is in another network. It needs no key. */
   readonly socketPath?: string | undefined;
+  /** See `port-key.ts`. */
+  readonly portKey?: string | undefined;
 }
 
-const routes = new Map<string, string | undefined>();
+export type DialTarget = HostAndPort & HolderRoute;
 
-/**
- * Sets the `socketPath` of an address for the whole process. That suits only a command, which uses
- * one cluster.
- */
-export function routeThroughSocket(address: string, socketPath: string | undefined): void {
-  routes.set(address, socketPath);
+const routes = new Map<string, HolderRoute>();
+
+/** Sets the route to an address for the whole process. That suits only a command. */
+export function setRoute(address: string, route: HolderRoute): void {
+  routes.set(address, route);
+}
+
+export function hasPortKey(address: string): boolean {
+  return routes.get(address)?.portKey !== undefined;
 }
 
 /**
@@ -52,7 +63,8 @@ export function openSocket(
   servername?: string,
   attempt: number = 0,
 ): Socket {
-  const { host, port, socketPath = routes.get(formatAddress(target)) } = target;
+  const route = routes.get(formatAddress(target));
+  const { host, port, socketPath = route?.socketPath, portKey = route?.portKey } = target;
   const lookup: LookupFunction = (_host, _options, reply) => {
     const addresses = lookupHost(host).finally(() => resolving.delete(socket));
     addresses.then(
@@ -76,8 +88,8 @@ export function openSocket(
       ? connect({ host, port, lookup, ...EACH_ADDRESS })
       : withShortPath(socketPath, (path) => connect({ path }));
   if (isTls(socket)) explainSecrets(socket, isOfSecret(tls));
+  if (socketPath === undefined && portKey !== undefined) keys.set(socket, portKey);
   if (socketPath === undefined && isIP(host) === 0) resolving.add(socket);
-  // Set both on the socket, because `tls.connect` ignores them as options in Node.js 20 and 22.
   // Nagle's algorithm is off, since it delays a small message until the previous one is
   // acknowledged.
   return socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
@@ -85,7 +97,10 @@ export function openSocket(
 
 /** Calls `opened` once a socket of `openSocket` has reached a node that it may trust. */
 export function whenOpen(socket: Socket, opened: () => void): Socket {
-  if (!isTls(socket)) return socket.once('connect', opened);
+  if (!isTls(socket)) {
+    const key = keys.get(socket);
+    return socket.once('connect', key === undefined ? opened : () => offerKey(socket, key, opened));
+  }
   return socket.once('secureConnect', () => {
     if (socket.authorized) return opened();
     // Node.js would drop the handshake's last message, from which the node learns the reason.
@@ -106,13 +121,22 @@ function explainSecrets(socket: TLSSocket, hasSecret: boolean): void {
     } else if (socket.authorizationError && (hasSecret || needsSecret)) {
       const own = hasSecret ? 'it has another secret' : 'this process has no secret';
       error.message = `${needsSecret ? own : 'it has certificates, and no secret'}: ${SAME_SECRET}`;
+      secretErrors.add(error);
     }
   });
 }
 
+export function isSecretError(error: Error): boolean {
+  return secretErrors.has(error);
+}
+
+export function isResolving(socket: Socket): boolean {
+  return resolving.has(socket);
+}
+
 /** Names the step that a new socket of `openSocket` waits for, as the end of a timeout's error. */
 export function slowStep(socket: Socket): string {
-  if (resolving.has(socket)) return ` (${SLOW_LOOKUP})`;
+  if (isResolving(socket)) return ' (waiting for the DNS lookup)';
   if (socket.connecting) return ' (waiting for the TCP connection)';
   const isInTls = isTls(socket) && !socket.authorized;
   return ` (connected, waiting for the ${isInTls ? 'TLS' : "node's"} handshake)`;

@@ -2,9 +2,8 @@
  * The only reader of keys and certificates. OpenSSL skips what it cannot parse without an error, so
  * TLS gets only texts that were encoded here.
  *
- * As in OpenSSL, text before BEGIN on the same line disables a block. Only white space, other
- * blocks, and the opening quote or bracket of a value do not. So a text that has lost its newlines
- * never enables a CA that may have been commented out. `ignoredIn` reports what was left out.
+ * `#` begins a comment, which disables the blocks that begin in it. Any other text before BEGIN on
+ * the same line is rejected, so no guess decides which CAs a node trusts.
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { HoldfastError } from '../base/index.ts';
@@ -25,25 +24,25 @@ export interface PemTexts {
 }
 
 interface Block {
-  /** Empty for base64 or DER without a BEGIN line. */
+  /** Empty for DER, which has no BEGIN line. */
   readonly label: string;
   readonly body: string;
   /** Empty if the block is truncated, or is not base64. */
   readonly der: Buffer;
-  readonly certificates: readonly X509Certificate[];
 }
 
-const END = /-----END(?:[A-Z0-9\s]*-----(?!BEGIN))?|(?=-----BEGIN)|$/.source;
-/** The text before a block, and the block's label, body and END marker. */
-const BLOCK = new RegExp(String.raw`(.*?)-----BEGIN\s([A-Z0-9\s]+)-----(.*?)(${END})`, 'gsy');
-/** What may precede BEGIN on its line, apart from other blocks. */
-const OPENING = /^(?!.*(?:#|\/\/|;))(?:.*["'[])?\s*$/;
+/** The label, body and END marker of a block. A truncated block lacks the marker. */
+const BLOCK =
+  /-----BEGIN\s([A-Z0-9\s]+)-----(.*?)(-----END[A-Z0-9\s]*-----(?!BEGIN)|(?=-----BEGIN)|$)/gs;
+const COMMENT = /#.*/g;
+/** In the result of `aroundBlocks`: anything but white space or a block before a block. */
+const TEXT_BEFORE_BLOCK = /[^\s\0][^\S\r\n]*\0/;
 /** A trace of a key or certificate: in base64, in base64 twice, or a name in DER. */
 const ENCODED = /(?:M[CHI]|LS0t)[A-Za-z0-9+/]{40}|\p{Cc}{2}U\p{Cc}/u;
-const CERTIFICATE_LABEL = /^(?:(?:TRUSTED |X509 )?CERTIFICATE|PKCS7|)$/;
+const CERTIFICATE_LABEL = /^(?:(?:TRUSTED |X509 )?CERTIFICATE|)$/;
 const KEY_LABELS = ['PRIVATE KEY', 'RSA PRIVATE KEY', 'EC PRIVATE KEY'];
-/** Escapes by their last character. All others stand for white space. */
-const ESCAPED: Readonly<Record<string, string>> = { '/': '/', b: '+', B: '+' };
+/** The start of a PKCS #7 bundle in hex: a sequence, and the type of signed data. */
+const PKCS7 = /^30(?:80|82....|83......)06092a864886f70d010702/;
 /** The start of a PKCS #12 file in hex: a sequence, and version 3. */
 const PKCS12 = /^30(?:80|82....)020103/;
 /** The start of an encrypted key in hex: two sequences, and a scheme of PKCS #5 or PKCS #12. */
@@ -56,7 +55,7 @@ const ENCRYPTED = /^(?:30(?:81|82..)?..){2}06..2a864886f70d01(?:05|0c)/;
 export function readTls(given: TlsInput): PemTexts {
   const ca = given.ca === undefined ? {} : { ca: readAuthorities(given.ca) };
   if (given.cert === undefined && given.key === undefined) return ca;
-  const rest = certificateBlocks('cert', given.cert ?? '').flatMap((one) => one.certificates);
+  const rest = readCertificates('cert', given.cert ?? '').map(({ certificate }) => certificate);
   const key = readKey(given.key ?? '');
   const chain: X509Certificate[] = [];
   // A chain may be in any order, but the key of one of its CAs is not the owner's.
@@ -71,42 +70,20 @@ export function readTls(given: TlsInput): PemTexts {
     next = rest.find((one) => last.checkIssued(one));
   }
   const cert = [...new Set([...chain, ...rest].map(String))].join('');
-  return { ...ca, cert, key: String(key.export({ type: 'pkcs8', format: 'pem' })) };
+  return { ...ca, cert, key: key.export({ type: 'pkcs8', format: 'pem' }) };
 }
 
 /** Returns the readable certificates of a text, in its order. */
 export function certificatesIn(text: string): X509Certificate[] {
-  return blocksIn(text).flatMap(({ certificates }) => certificates);
-}
-
-/** Describes the first certificate that is damaged; undefined if all are whole. */
-export function damageIn(name: 'ca' | 'cert', input: string | Uint8Array): string | undefined {
-  let count = 0;
-  for (const { label, der, certificates } of blocksIn(input)) {
-    if (!CERTIFICATE_LABEL.test(label)) continue;
-    count += certificates.length;
-    const isDamaged = certificates.length === 0 ? label !== '' : isTruncated(der);
-    if (isDamaged)
-      return `tls.${name} is truncated or damaged in its certificate ${count + 1}: copy it again`;
-  }
-  return undefined;
-}
-
-/** Whether the last of the sequences in DER is longer than the bytes that are left. */
-function isTruncated(der: Buffer): boolean {
-  let at = 0;
-  while (der[at] === 0x30) {
-    const lengthBytes = (der[at + 1] ?? 0) - 0x80;
-    if (lengthBytes < 1 || lengthBytes > 4) return false;
-    const start = at + 2 + lengthBytes;
-    at = start > der.length ? start : start + der.readUIntBE(at + 2, lengthBytes);
-  }
-  return at > der.length;
+  return blocksIn(textOf(text)).flatMap((block) => certificateOf(block) ?? []);
 }
 
 /** Returns a warning if the text seems to have a certificate outside the blocks that count. */
 export function ignoredIn(name: keyof TlsInput, input: string | Uint8Array): string | undefined {
-  if (!ENCODED.test(parse(input).ignored)) return undefined;
+  const text = textOf(input);
+  if (blocksIn(text)[0]?.label === '') return undefined;
+  const comments = text.match(COMMENT) ?? [];
+  if (![aroundBlocks(text), ...comments].some((part) => ENCODED.test(part))) return undefined;
   const cause =
     'it is not PEM, or has other text before BEGIN on the same line; correct or remove it';
   return `tls.${name} has a ${name === 'key' ? name : 'certificate'} that is ignored: ${cause}`;
@@ -125,85 +102,101 @@ export function encodePem(label: string, der: Buffer): string {
   return `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n`;
 }
 
-function blocksIn(input: string | Uint8Array): Block[] {
-  return parse(input).blocks;
+function textOf(input: string | Uint8Array): string {
+  // A program may have read UTF-16 as UTF-8, and `cat` leaves byte order marks between blocks.
+  const text = pemText(input).replaceAll(/[\0\ufeff\ufffd]/g, '');
+  // A variable has `\n` in place of newlines. Among real lines, that does not end a comment.
+  return text.replaceAll(/\\[nr]/g, /[\r\n]/.test(text.trim()) ? ' ' : '\n');
 }
 
-function parse(input: string | Uint8Array): { blocks: Block[]; ignored: string } {
-  // What UTF-16 and byte order marks leave in a text that was decoded as UTF-8.
-  const escaped = pemText(input).replaceAll(/[\0\ufeff\ufffd]/g, '');
-  // Among real lines, an escaped newline does not end a comment.
-  const space = /[\r\n]/.test(escaped.trim()) ? ' ' : '\n';
-  // The escapes of JSON and of env files, also if they were applied twice.
-  const text = escaped.replaceAll(/\\{1,4}(?:u002b|[nrt/])/gi, (escape) => {
-    return ESCAPED[escape.at(-1)!] ?? (escape.endsWith('t') ? ' ' : space);
-  });
-  if (!text.includes('-----BEGIN')) {
-    // DER, or a whole PEM file in base64, as in a secret of Kubernetes.
-    const whole = blockOf('', text.replaceAll(/["']/g, ''));
-    if (whole.der.length === 0) return { blocks: [], ignored: '' };
-    return whole.der[0] === 0x30 ? { blocks: [whole], ignored: '' } : parse(whole.der.toString());
-  }
-  const blocks: Block[] = [];
-  let line = '';
-  const ignored = text.replaceAll(BLOCK, (all: string, ...parts: string[]) => {
-    const [before = '', label = '', body = '', end] = parts;
-    line = (line + before).split(/[\r\n]/).at(-1)!;
-    const counts = OPENING.test(line);
-    if (counts) blocks.push(blockOf(label, end ? body : ''));
-    line += end ? body.replaceAll(/[^\r\n]/g, '') : body;
-    return counts ? before : all;
-  });
-  return { blocks, ignored };
+function blocksIn(text: string): Block[] {
+  const whole = blockOf('', text);
+  if (whole.der[0] === 0x30) return [whole];
+  const matches = [...text.replaceAll(COMMENT, '').matchAll(BLOCK)];
+  return matches.map(([, label = '', body = '', end]) => blockOf(label, end ? body : ''));
 }
 
 function blockOf(words: string, body: string): Block {
-  const label = words.replaceAll(/\s+/g, ' ');
   const digits = body.replaceAll(/\s/g, '');
   const der = Buffer.from(/^[A-Za-z0-9+/]*={0,2}$/.test(digits) ? digits : '', 'base64');
-  const certificates = CERTIFICATE_LABEL.test(label) ? certificatesInDer(der) : [];
-  return { label, body, der, certificates };
+  return { label: words.replaceAll(/\s+/g, ' '), body, der };
 }
 
-/** Finds the certificates in DER: one, several in a row, or those inside a PKCS #7 bundle. */
-function certificatesInDer(der: Buffer): X509Certificate[] {
-  const found: X509Certificate[] = [];
-  for (let at = 0; at < der.length; at++) {
-    // A certificate is a sequence of more than 127 bytes that begins with a sequence.
-    const lengthBytes = (der[at + 1] ?? 0) - 0x80;
-    if (der[at] !== 0x30 || lengthBytes < 1 || der[at + 2 + lengthBytes] !== 0x30) continue;
-    try {
-      found.push(new X509Certificate(der.subarray(at)));
-      at += found.at(-1)!.raw.length - 1;
-    } catch {
-      // Another structure, which may contain certificates.
+/** Returns the blocks of an option. Rejects other forms with the command that converts them. */
+function readBlocks(name: keyof TlsInput, input: string | Uint8Array): Block[] {
+  const text = textOf(input);
+  const rejection = (form: string, command: string): HoldfastError =>
+    invalid(`tls.${name} ${form}: convert it with \`${command}\``);
+  if (Buffer.from(text, 'base64').includes('-----BEGIN')) {
+    throw rejection('is PEM in base64', 'base64 -d FILE');
+  }
+  if (TEXT_BEFORE_BLOCK.test(aroundBlocks(text))) {
+    const remedy = 'remove quotes, extract a field of JSON with `jq -r`, or begin a comment with #';
+    throw invalid(`tls.${name} has other text before BEGIN on the same line: ${remedy}`);
+  }
+  const blocks = blocksIn(text);
+  for (const { label, der } of blocks) {
+    const start = der.toString('hex', 0, 16);
+    if (PKCS7.test(start)) {
+      const command = `openssl pkcs7 -inform ${label === '' ? 'DER' : 'PEM'} -in FILE -print_certs`;
+      throw rejection('is a PKCS #7 (.p7b) file', `${command} -out NEW`);
+    }
+    if (PKCS12.test(start)) {
+      throw rejection('is a PKCS #12 (.pfx) file', 'openssl pkcs12 -in FILE -nodes -out NEW');
     }
   }
-  return found;
-}
-
-/**
- * Returns the blocks with certificates. A `ca` may have a damaged one beside whole ones, since such
- * a file has always worked for the whole ones: see `damageIn`.
- */
-function certificateBlocks(name: 'ca' | 'cert', input: string | Uint8Array): Block[] {
-  const blocks = blocksIn(input).filter(({ certificates }) => certificates.length > 0);
-  const damage = name === 'cert' || blocks.length === 0 ? damageIn(name, input) : undefined;
-  if (damage !== undefined) throw invalid(damage);
-  if (blocks.length === 0) throw lacks(name, input);
   return blocks;
 }
 
+/** Returns the text without its comments, and with a zero in place of each block. */
+function aroundBlocks(text: string): string {
+  return text.replaceAll(COMMENT, '').replaceAll(BLOCK, '\0');
+}
+
+/** Returns the certificate that fills a block; undefined if it is damaged, or something else. */
+function certificateOf({ label, der }: Block): X509Certificate | undefined {
+  if (!CERTIFICATE_LABEL.test(label)) return undefined;
+  try {
+    const certificate = new X509Certificate(der);
+    // Only trust settings may follow a certificate. OpenSSL would skip a second one.
+    const isWhole = label === 'TRUSTED CERTIFICATE' || certificate.raw.length === der.length;
+    return isWhole ? certificate : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function readCertificates(
+  name: 'ca' | 'cert',
+  input: string | Uint8Array,
+): (Block & { readonly certificate: X509Certificate })[] {
+  const blocks = readBlocks(name, input).filter(({ label }) => CERTIFICATE_LABEL.test(label));
+  if (blocks.length === 0) throw lacks(name, input);
+  return blocks.map((block, at) => {
+    const certificate = certificateOf(block);
+    if (certificate !== undefined) return { ...block, certificate };
+    if (block.label === '') {
+      const remedy = 'convert each with `openssl x509 -inform DER -in FILE`, and join the results';
+      throw invalid(`tls.${name} is DER, but not one whole certificate: ${remedy}`);
+    }
+    throw invalid(
+      `tls.${name} is truncated or damaged in its certificate ${at + 1}: copy it again`,
+    );
+  });
+}
+
 function readAuthorities(input: string | Uint8Array): string {
-  const texts = certificateBlocks('ca', input).flatMap(({ label, der, certificates }) =>
+  const texts = readCertificates('ca', input).map(({ label, der, certificate }) =>
     // This form carries its own trust settings, which may also forbid a use.
-    label === 'TRUSTED CERTIFICATE' ? encodePem(label, der) : certificates.map(String),
+    label === 'TRUSTED CERTIFICATE' ? encodePem(label, der) : String(certificate),
   );
   return [...new Set(texts)].join('');
 }
 
 function readKey(input: string | Uint8Array): KeyObject {
-  const block = blocksIn(input).find(({ label }) => label === '' || label.endsWith('PRIVATE KEY'));
+  const block = readBlocks('key', input).find(
+    ({ label }) => label === '' || label.endsWith('PRIVATE KEY'),
+  );
   if (block === undefined) throw lacks('key', input);
   const { label, body, der } = block;
   for (const one of label === '' ? KEY_LABELS : [label]) {
@@ -223,14 +216,9 @@ function readKey(input: string | Uint8Array): KeyObject {
 
 function lacks(name: keyof TlsInput, input: string | Uint8Array): HoldfastError {
   if (pemText(input).trim() === '') return invalid(`tls.${name} is empty`);
-  const blocks = blocksIn(input);
-  if (blocks.some(({ der }) => PKCS12.test(der.toString('hex', 0, 8)))) {
-    const remedy = 'convert it with `openssl pkcs12 -in FILE -nodes -out NEW`';
-    return invalid(`tls.${name} is a PKCS #12 (.pfx) file: ${remedy}`);
-  }
   const ignored = ignoredIn(name, input);
   if (ignored !== undefined) return invalid(ignored);
-  const labels = [...new Set(blocks.map(({ label }) => label))].join(', ');
+  const labels = [...new Set(blocksIn(textOf(input)).map(({ label }) => label))].join(', ');
   const wanted = name === 'key' ? 'private key for TLS' : 'certificate';
   const defect = labels === '' ? `is not a PEM text with a ${wanted}` : `has no ${wanted}`;
   const isFileName = typeof input === 'string' && /^.+\.(pem|crt|cer|key)$/i.test(input);

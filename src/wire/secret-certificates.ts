@@ -46,7 +46,7 @@ export function certificatesOf(secrets: readonly string[]): SecretTls {
   return {
     ca: authorities.map((one) => issue(one, one, FIXED.isCa, FIXED.signsCertificates)).join(''),
     cert: issue(holder, authorities[0]!, FIXED.isServerAndClient, names),
-    key: String(holder.key.export({ type: 'pkcs8', format: 'pem' })),
+    key: holder.key.export({ type: 'pkcs8', format: 'pem' }),
     serverName: SECRET_HOST,
   };
 }

@@ -1,6 +1,8 @@
 /** Reads the option `secret`. No error here quotes a secret, or text that might be one. */
+import { hkdfSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { HoldfastError } from '../base/index.ts';
+import { markedEncoding } from '../system/byte-order-mark.ts';
 import {
   certificatesOf,
   identifierOf,
@@ -29,9 +31,22 @@ export function secretTls(options: { secret?: unknown; tls?: unknown }): SecretT
   return certificatesOf(secretsIn(secret));
 }
 
+/** Stands for no secret among their identifiers. */
+export const NO_SECRET: string = '0'.repeat(16);
+
 /** Returns the public identifiers of the secrets in the option. Having none has one too. */
 export function secretIdentifiers(secret: unknown): string[] {
-  return secret === undefined ? ['0'.repeat(16)] : secretsIn(secret).map(identifierOf);
+  return secret === undefined ? [NO_SECRET] : secretsIn(secret).map(identifierOf);
+}
+
+/**
+ * Returns the bearer token for `/metrics` of each secret in the option. Scrapers store it, so it is
+ * a format that releases share: see docs/internals/decisions/certificates.md.
+ */
+export function metricsTokensOf(secret: unknown): string[] {
+  return secretsIn(secret).map((one) =>
+    Buffer.from(hkdfSync('sha256', one, 'holdfast secret v1', 'metrics', 32)).toString('hex'),
+  );
 }
 
 function secretsIn(secret: unknown): string[] {
@@ -47,7 +62,8 @@ function secretsIn(secret: unknown): string[] {
     throw invalid(`${which} must have at least ${MIN_CHARS} characters: ${MAKE_SECRET}`);
   }
   if (secrets.some((one) => /[^ -~]/.test(one))) {
-    throw invalid(`a secret must be one line of ASCII, and commas separate two: ${MAKE_SECRET}`);
+    const remedy = `save its file as UTF-8, or ${MAKE_SECRET}`;
+    throw invalid(`a secret must be one line of ASCII, and commas separate two: ${remedy}`);
   }
   return [...new Set(secrets)];
 }
@@ -79,8 +95,8 @@ export function secretInFile(path: string, place: string): string {
     const { code } = error as NodeJS.ErrnoException;
     throw invalid(`${place}: cannot read that file (${code}): check its path and permissions`);
   }
-  // Windows PowerShell writes UTF-16.
-  const text = bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8').trim();
+  // Invalid bytes become U+FFFD, which `secretsIn` rejects.
+  const text = new TextDecoder(markedEncoding(bytes)).decode(bytes).trim();
   if (text === '') throw invalid(`${place}: that file has no secret: ${MAKE_SECRET}`);
   return text;
 }

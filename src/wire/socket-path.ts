@@ -3,7 +3,7 @@ import type { EventEmitter } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
-/** The size of `sun_path`. Node.js 20 silently cuts a path that does not fit. */
+/** The size of `sun_path`. */
 const ADDRESS_BYTES = 108;
 
 /** Calls `open` with a path to the same file, which is valid until the result has closed. */

@@ -16,7 +16,7 @@ const IDS = ['a', 'b', 'c'];
 const [ADMIN, ADA, OUTSIDER] = ['me', 'ada', 'stranger'] as const;
 /** Clients have certificates for the same host as nodes, so only the names differ. */
 const NEW_NODES = ['--peer-certificates', 'id', '--hold-level'];
-/** Code and message. Clients before 0.3.0 do not know these codes, and put them in the message. */
+/** Code and message. */
 const REJECTIONS = [
   [ADA, /denied: user "ada" may not write key "other\/1"/],
   [OUTSIDER, /not-logged-in: .*log in/],
@@ -136,7 +136,7 @@ class AccessClients {
   async closeAccess(): Promise<void> {
     await this.end();
     await this.begin();
-    await command(this.#cluster, 'access', 'close', '--yes');
+    await command(this.#cluster, 'auth', 'enable', '--yes');
   }
 
   async readRejections(): Promise<void> {

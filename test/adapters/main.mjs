@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { blocksOf } from '../../dist/test/docs/pages.js';
 import { freePorts, freeRange } from '../../dist/test/support/ports.js';
 import { until } from '../../dist/test/support/until.js';
-import { buildOf, entryOf } from '../../dist/test/upgrade/builds.js';
+import { buildOf, entryOf, needsInit } from '../../dist/test/upgrade/builds.js';
 import { RELEASES } from '../../dist/test/upgrade/releases.js';
 import { wrongPages } from './redirects.mjs';
 import { addressOf, Replicas } from './replicas.mjs';
@@ -44,7 +44,7 @@ const PACKAGES = [
   '@keyv/test-suite@2.1.2',
   '@types/express@5.0.6',
   '@types/express-session@1.19.0',
-  '@types/node@20.19.43',
+  '@types/node@26.6.13',
   'express@5.3.0',
   'express-rate-limit@8.7.6',
   'express-session@1.19.0',
@@ -83,7 +83,10 @@ const times = (length, call) => Promise.all(Array.from({ length }, call));
 
 const app = listing('logins-and-rate-limits');
 cpSync('test/adapters/project', directory, { recursive: true });
-const sized = values.quick ? app.replace("'login'", `$&, { maxKeys: ${MAX_COUNTERS} }`) : app;
+// In a window of 15 minutes, the long flood would bring the shared counters near their limit.
+const sized = values.quick
+  ? app.replace("'login'", `$&, { maxKeys: ${MAX_COUNTERS} }`)
+  : app.replace('windowMs: 900_000', 'windowMs: 300_000');
 write('app.mjs', sized.replace("service('shop'", `$&, { ${SMALL_STATE}, ${TIMEOUT} }`));
 write('routes.mjs', listing('logins-and-rate-limits', 1));
 write('keyv-store.mjs', listing('redis'));
@@ -141,7 +144,8 @@ for (const [where, count] of Object.entries({ 'one process': 1, 'three replicas'
   test(`Chromium gets no wrong page in ${LOGINS} logins on ${where}`, async (t) => {
     const servers = new Replicas(directory, count === 1 ? 'local' : await freeRange());
     t.after(() => servers.kill());
-    const ports = await times(count, async () => (await servers.start('pages.mjs')).port);
+    const starting = times(count, async () => (await servers.start('pages.mjs')).port);
+    const [ports] = await Promise.all([starting, count > 1 && servers.init()]);
     assert.deepEqual(await wrongPages(ports, LOGINS), []);
   });
 }
@@ -246,13 +250,18 @@ function step(name, body) {
 describe('three replicas of an Express service', () => {
   after(() => replicas.kill());
 
-  step('limits and logins hold in the first rollout, beside a replica of 0.6.0', async () => {
-    const release = RELEASES.find(({ version }) => version === '0.6.0');
-    const earlier = await replicas.start('earlier.mjs', entryOf(buildOf(release, 'packed')));
-    await times(3, () => replicas.add());
-    await checkLimit();
-    await checkThrough(() => replicas.end(earlier, 'SIGTERM'));
-  });
+  step(
+    'limits and logins hold in the first rollout, beside a replica of the last release',
+    async () => {
+      const release = RELEASES.at(-1);
+      const build = buildOf(release, 'packed');
+      const starting = replicas.start('earlier.mjs', entryOf(build));
+      const [earlier] = await Promise.all([starting, needsInit(build) && replicas.init()]);
+      await times(3, () => replicas.add());
+      await checkLimit();
+      await checkThrough(() => replicas.end(earlier, 'SIGTERM'));
+    },
+  );
 
   step('a login slides on a follower, while an unused one ends', async () => {
     const leader = await replicas.leader();
@@ -289,15 +298,18 @@ describe('three replicas of an Express service', () => {
       values.quick ? undefined : sleep(30_000).then(faults),
     ]);
     for (const [prefix, bound] of [
-      ['rate-limits/', MAX_COUNTERS],
+      ['rate-limits/', 2 * MAX_COUNTERS],
       ['express-sessions/', DEFAULT_MAX_KEYS],
     ]) {
       const keys = peaks.get(prefix);
       const inFlight = FLOOD_IN_FLIGHT * (prefix === 'rate-limits/' ? 1 : KEYS_PER_VISIT);
       assert.ok(keys > 0.7 * bound && keys <= bound + inFlight, `${prefix} has ${Number(keys)}`);
     }
-    const options = { caller: ++callers, to: replicas.serving[0] };
+    // The new caller shares a counter with a few of the flood, and all replicas count there.
+    const options = { caller: ++callers };
+    const { remaining } = await replicas.post('/login/try', options);
+    assert.ok(remaining > 0 && remaining < 100, `${remaining} requests remain`);
     const responses = await times(200, () => replicas.post('/login/try', options));
-    assert.equal(responses.filter(({ status }) => status === 200).length, 100);
+    assert.equal(responses.filter(({ status }) => status === 200).length, remaining);
   });
 });

@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { json } from 'node:stream/consumers';
+import { runInit } from '../../dist/test/support/init.js';
 import { until } from '../../dist/test/support/until.js';
 
 const PATIENCE = { withinMs: 90_000, everyMs: 100 };
@@ -23,7 +24,12 @@ export class Replicas {
 
   constructor(cwd, discover) {
     const secret = randomBytes(32).toString('hex');
-    const env = { HOLDFAST_DISCOVER: discover, HOLDFAST_SECRET: secret, COOKIE_SECRET: secret };
+    const env = {
+      HOLDFAST_DISCOVER: discover,
+      HOLDFAST_SECRET: secret,
+      HOLDFAST_MAY_LOSE_DATA: 'true',
+      COOKIE_SECRET: secret,
+    };
     const stdio = process.argv.includes('--verbose') ? 'inherit' : 'pipe';
     this.#options = { cwd, env, stdio, execArgv: ['--max-old-space-size=128'] };
   }
@@ -37,6 +43,12 @@ export class Replicas {
     const failed = replica.exit.then(() => assert.fail(`${file} has ended: ${replica.log}`));
     [replica.port] = await Promise.race([once(child, 'message'), failed]);
     return replica;
+  }
+
+  /** Begins the cluster of the replicas that are starting. */
+  init() {
+    const { HOLDFAST_DISCOVER: discover, HOLDFAST_SECRET: secret } = this.#options.env;
+    return runInit({ discover, cluster: 'shop', secret });
   }
 
   async add() {
@@ -85,7 +97,8 @@ export class Replicas {
     const [response] = await once(this.open(path, options).end(), 'response');
     const { statusCode: status, headers } = response;
     const body = status === 429 ? void response.resume() : await json(response);
-    return { status, body, cookie: headers['set-cookie']?.[0].split(';')[0] };
+    const remaining = Number(headers['x-ratelimit-remaining']);
+    return { status, body, remaining, cookie: headers['set-cookie']?.[0].split(';')[0] };
   }
 
   kill() {

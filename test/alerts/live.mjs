@@ -1,5 +1,6 @@
 /** Debian's Prometheus scrapes a cluster of three processes on loopback. */
 import { execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -38,17 +39,27 @@ async function ended(child) {
   if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
 }
 
-async function watch(directory, begin) {
-  const [web, ...endpoints] = await freeAddresses(1 + IDS.length);
-  const peers = IDS.map((id, i) => `${id}=${endpoints[i]}`).join();
-  const machines = join(directory, 'machines.mjs');
+/** Starts the nodes with a secret, and writes their token where `prometheus.yml` expects it. */
+function startNodes(directory, begin, { endpoints, scraped, secret }) {
+  const [machines, secretFile] = ['machines.mjs', 'secret'].map((name) => join(directory, name));
   writeFileSync(machines, MACHINES);
-  const nodes = IDS.map((id, i) => {
+  writeFileSync(secretFile, secret);
+  const printToken = ['bin/holdfast.js', 'metrics-token', '--secret-file', secretFile];
+  writeFileSync(join(directory, 'holdfast.token'), execFileSync(process.execPath, printToken));
+  const peers = IDS.map((id, i) => `${id}=${endpoints[i]}`).join();
+  return IDS.map((id, i) => {
     const options = ['--id', id, '--listen', endpoints[i], '--peers', peers, '--store', 'memory'];
-    options.push('--machines', machines);
+    options.push('--machines', machines, '--secret-file', secretFile, '--http', scraped[i]);
     return begin(process.execPath, 'bin/holdfast.js', 'serve', ...options);
   });
-  configure(directory, endpoints);
+}
+
+async function watch(directory, begin) {
+  const [web, ...addresses] = await freeAddresses(1 + 2 * IDS.length);
+  const [endpoints, scraped] = [addresses.slice(0, IDS.length), addresses.slice(IDS.length)];
+  const secret = randomBytes(32).toString('hex');
+  const nodes = startNodes(directory, begin, { endpoints, scraped, secret });
+  configure(directory, scraped);
   const prometheus = begin(
     'prometheus',
     `--config.file=${join(directory, 'prometheus.yml')}`,
@@ -58,7 +69,7 @@ async function watch(directory, begin) {
   );
   const ask = (path) => resultOf(`http://${web}/api/v1/${path}`);
 
-  const client = await connect({ endpoints, requestTimeout: LONGEST_MS });
+  const client = await connect({ endpoints, secret, requestTimeout: LONGEST_MS });
   await client.registry.put('greeting', 'hello');
   const leader = (await client.status()).find(({ status }) => status?.role === 'leader')?.status.id;
   await client.close();
@@ -96,7 +107,7 @@ async function watch(directory, begin) {
   begin(process.execPath, 'bin/holdfast.js', 'serve', '--id', 'x', ...nodeFlags, ...files);
   const config = join(directory, 'prometheus.yml');
   const targets = readFileSync(config, 'utf8').replace(
-    `- ${endpoints[0]}`,
+    `- ${scraped[0]}`,
     `$&\n          - ${http}`,
   );
   writeFileSync(config, targets);
@@ -130,14 +141,14 @@ function certificates(directory) {
 }
 
 /** The files of `deploy`, with local addresses, and with seconds in place of minutes. */
-function configure(directory, endpoints) {
+function configure(directory, targets) {
   const [from, rules] = ['deploy/prometheus', 'holdfast.rules.yml'];
   cpSync(join(from, rules), join(directory, rules));
   const quick = readFileSync(join(from, rules), 'utf8').replaceAll(/for: \w+/g, 'for: 2s');
   writeFileSync(join(directory, rules), quick);
   const config = readFileSync(join(from, 'prometheus.yml'), 'utf8')
     .replaceAll(/_interval: \w+/g, '_interval: 1s')
-    .replaceAll(/- 10\.0\.0\.(\d):7400/g, (_, number) => `- ${endpoints[number - 1]}`);
+    .replaceAll(/- 10\.0\.0\.(\d):7401/g, (_, number) => `- ${targets[number - 1]}`);
   writeFileSync(join(directory, 'prometheus.yml'), config);
 }
 

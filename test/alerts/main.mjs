@@ -39,7 +39,9 @@ install();
 // Reading these certificates would slow the start of each node.
 delete process.env.NODE_EXTRA_CA_CERTS;
 demandCases();
-run('promtool', 'check', 'config', 'deploy/prometheus/prometheus.yml');
+// The full check would need the file with the token. `watchCluster` runs Prometheus with one.
+run('promtool', 'check', 'config', '--syntax-only', 'deploy/prometheus/prometheus.yml');
+run('promtool', 'check', 'rules', RULES);
 run('promtool', 'test', 'rules', ...CASES);
 await watchCluster();
 console.log('all alerts fire when they should');

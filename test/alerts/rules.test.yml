@@ -429,6 +429,28 @@ tests:
         eval_time: 90s
         exp_samples: [{ labels: '{alertname="HoldfastTwoClusters"}', value: 1 }]
 
+  - name: HoldfastNeedsOperator fires once for a service, and ignores a short wait
+    interval: 15s
+    input_series:
+      - {
+          series: 'holdfast_replica_needs_operator{job="holdfast",instance="a"}',
+          values: '1x2 0x4 1x8 0x4',
+        }
+      - {
+          series: 'holdfast_replica_needs_operator{job="holdfast",instance="b"}',
+          values: '0x7 1x8 0x4',
+        }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 90s
+        exp_samples: []
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: [{ labels: '{alertname="HoldfastNeedsOperator"}', value: 1 }]
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: []
+
   - name: HoldfastClusterRecovered ends after an hour
     interval: 1m
     input_series:

@@ -25,8 +25,6 @@ import { THREAD_VARIABLE } from '../../dist/test/support/thread-variable.js';
 import { startSeaweed } from './seaweed.mjs';
 
 const RECREATES = process.argv.includes('--quick') ? 1 : 5;
-const START_LIMIT_MS = 20_000;
-const HEAL_MS = 90_000;
 const until = untilWith({ withinMs: 90_000, everyMs: 200 });
 const { signal } = new AbortController();
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-backups-'));
@@ -67,8 +65,7 @@ async function deploy(t, name, count, variables) {
   const env = {
     ...aws,
     HOLDFAST_DISCOVER: discover,
-    HOLDFAST_CREATE: 'true',
-    HOLDFAST_EPHEMERAL: 'true',
+    HOLDFAST_VOTERS: count < 3 ? '1' : '3',
     HOLDFAST_BACKUPS: `s3://bucket/${name}`,
     ...variables,
   };
@@ -104,22 +101,6 @@ async function deploy(t, name, count, variables) {
   };
 }
 
-/** Kills the replicas and starts them again, as a liveness probe does, until one is ready. */
-async function deployWithProbe(t, name, count, deadline) {
-  const variables = { HOLDFAST_DISCOVER: await freeRange() };
-  while (Date.now() < deadline) {
-    const replicas = await deploy(t, name, count, variables);
-    const probedAt = Date.now() + START_LIMIT_MS;
-    await until('the probe', () => replicas.isReady() || Date.now() >= probedAt);
-    if (replicas.isReady()) return replicas;
-    await replicas.stop('SIGKILL');
-    const files = await s3Storage(`s3://bucket/${name}`).list(signal);
-    const marks = catalogOf(files).marks.length;
-    t.diagnostic(`the probe has ended a start, with ${marks} marks of silence so far`);
-  }
-  return assert.fail('no replica has become ready');
-}
-
 /** Passes requests on to SeaweedFS, until `isCut` is set, as by the second part of an upload. */
 async function startProxy(t) {
   const state = { isCut: false };
@@ -127,9 +108,11 @@ async function startProxy(t) {
     const { url, method, headers } = from;
     state.isCut ||= url.includes('partNumber=2');
     if (state.isCut) return;
-    const onward = request(aws.AWS_ENDPOINT_URL + url, { method, headers }, (response) =>
-      pipeline(response, to.writeHead(response.statusCode, response.headers), () => {}),
-    );
+    const onward = request(aws.AWS_ENDPOINT_URL + url, { method, headers }, (response) => {
+      // A test may have killed the sender meanwhile.
+      if (to.destroyed) response.destroy();
+      else pipeline(response, to.writeHead(response.statusCode, response.headers), () => {});
+    });
     pipeline(from, onward, () => {});
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -137,8 +120,26 @@ async function startProxy(t) {
   return Object.assign(state, { url: `http://127.0.0.1:${server.address().port}` });
 }
 
+const registryOf = async (all) => (await Promise.all(all.map((one) => one.registry())))[0];
 const OFTEN = { HOLDFAST_BACKUP_INTERVAL: '1s' };
 const cases = new Map();
+
+cases.set('[AUTO-3] after the loss of all disks, revert restores, and tokens grow', async (t) => {
+  const old = await deploy(t, 'killed', 3, OFTEN);
+  const registry = await old.registry();
+  await registry.put('a', 'saved');
+  await old.saved();
+  const { token } = await registry.acquire('lock');
+  await old.stop('SIGKILL');
+  const next = await deploy(t, 'killed', 3);
+  await next.logs(/this replica waits: .*`holdfast snapshot revert s3:\/\/bucket\/killed`/);
+  assert.equal(next.isReady(), false);
+  await snapshot('revert s3://bucket/killed');
+  const restored = await next.registry();
+  assert.equal(await valueIn(restored, 'a'), 'saved');
+  await restored.put('a', 'served');
+  assert.ok((await restored.acquire('other', { timeout: '60s' })).token > token);
+});
 
 cases.set('[AUTO-11] an upload that is cut half way leaves no backup', async (t) => {
   const proxy = await startProxy(t);
@@ -151,30 +152,79 @@ cases.set('[AUTO-11] an upload that is cut half way leaves no backup', async (t)
   await registry.put('a', 'served without the storage');
   await old.stop('SIGKILL');
   assert.doesNotMatch((await snapshot('status s3://bucket/cut')).stderr, /damaged/);
+  await snapshot('revert s3://bucket/cut');
   assert.equal(await valueIn(await (await deploy(t, 'cut', 1)).registry(), 'a'), 'saved');
 });
 
-cases.set('[AUTO-5] members serve, and restart on their disks, without the storage', async (t) => {
+cases.set('[AUTO-5] [DURABLE-8] members need the storage only after a final backup', async (t) => {
   const proxy = await startProxy(t);
-  const discover = `${await freeRange()}?expect=3`;
+  const discover = await freeRange();
   const shared = { ...OFTEN, HOLDFAST_DISCOVER: discover, AWS_ENDPOINT_URL_S3: proxy.url };
-  const members = [1, 2, 3].map(() => ({ ...shared, ...newDisk(), HOLDFAST_EPHEMERAL: 'false' }));
-  const startAll = async () => {
-    const replicas = await Promise.all(members.map((one) => deploy(t, 'away', 1, one)));
-    const [registry] = await Promise.all(replicas.map((one) => one.registry()));
-    return { replicas, registry };
+  const members = [1, 2, 3].map(() => ({ ...shared, ...newDisk(), HOLDFAST_VOTERS: '3' }));
+  const startAll = () => Promise.all(members.map((one) => deploy(t, 'away', 1, one)));
+  const untilCountIsSaved = async (registry) => {
+    const { modRevision } = await registry.get('count');
+    await until('its backup', async () => (await backupsOf('away'))[0].index >= modRevision);
   };
   const old = await startAll();
+  const before = await registryOf(old);
   await until('a backup', async () => (await backupsOf('away')).length > 0);
   proxy.isCut = true;
   // Longer than a call to the storage may take.
-  for (let i = 0; i < 6; i++) await sleep(1_000).then(() => old.registry.increment('count'));
-  await Promise.all(old.replicas.map((one) => one.stop('SIGKILL')));
-  const { registry } = await startAll();
-  assert.equal(await registry.increment('count'), 7);
-  const { modRevision } = await registry.get('count');
+  for (let i = 0; i < 6; i++) await sleep(1_000).then(() => before.increment('count'));
+  await Promise.all(old.map((one) => one.stop('SIGKILL')));
+  const crashed = await startAll();
+  const resumed = await registryOf(crashed);
+  assert.equal(await resumed.increment('count'), 7);
   proxy.isCut = false;
-  await until('its backup', async () => (await backupsOf('away'))[0].index >= modRevision);
+  await untilCountIsSaved(resumed);
+  await Promise.all(crashed.map((one) => one.stop()));
+  assert.equal((await backupsOf('away'))[0].isFinal, true);
+  proxy.isCut = true;
+  const next = await startAll();
+  await Promise.any(next.map((one) => one.logs(/not ready after/)));
+  const client = await connect({ discover });
+  t.after(() => client.close());
+  await assert.rejects(client.registry.put('early', '', { timeout: '2s' }));
+  proxy.isCut = false;
+  const registry = await registryOf(next);
+  assert.equal(await registry.increment('count'), 8);
+  await untilCountIsSaved(registry);
+});
+
+cases.set('[DURABLE-3] two lost disks wait for recover, also with backups', async (t) => {
+  const variables = { ...OFTEN, HOLDFAST_DISCOVER: await freeRange(), HOLDFAST_VOTERS: '3' };
+  const start = (count) => deploy(t, 'majority', count, variables);
+  const [survivor, lost] = await Promise.all([start(1), start(2)]);
+  const registry = await lost.registry();
+  await registry.put('a', 'saved');
+  await until('a backup with that', async () => {
+    const [newest] = await backupsOf('majority');
+    return newest?.index >= (await registry.get('a')).modRevision;
+  });
+  await lost.stop('SIGKILL');
+  const empty = await start(2);
+  await survivor.logs(/this replica waits: .*`holdfast recover /);
+  assert.equal(empty.isReady(), false);
+  const recover = (more) => run(`bin/holdfast.js recover --cluster shop${more}`, variables);
+  const report = await recover('').catch((error) => error);
+  await recover(/ --abandon \S+$/m.exec(report.stdout + report.stderr)[0]);
+  assert.equal(await valueIn(await empty.registry(), 'a'), 'saved');
+});
+
+cases.set('[DURABLE-9] a mistyped prefix does not begin an empty cluster', async (t) => {
+  const old = await deploy(t, 'production/orders', 1);
+  await (await old.registry()).put('a', 'saved');
+  await old.stop();
+  for (const mistyped of ['production/ordres', 'prodution/orders']) {
+    const replica = await deploy(t, mistyped, 1);
+    await replica.logs(/it is unused, while s3:\/\/bucket\/production\/orders has the backups/);
+    assert.equal(replica.isReady(), false);
+  }
+  assert.equal(
+    await valueIn(await (await deploy(t, 'production/orders-2', 1)).registry(), 'a'),
+    undefined,
+  );
 });
 
 cases.set('[AUTO-2] Recreate under load loses no acknowledged write', async (t) => {
@@ -214,7 +264,7 @@ cases.set('[AUTO-25] the runbook gets deleted keys back', async (t) => {
   assert.equal(await valueIn(registry, 'orders/7'), 'paid');
 });
 
-cases.set('[AUTO-2] scaling to zero one by one, and back', async (t) => {
+cases.set('[AUTO-2] with one voter, scaling to zero one by one, and back', async (t) => {
   const variables = { HOLDFAST_DISCOVER: await freeRange(), HOLDFAST_HAND_OVER: '5s' };
   const replicas = await Promise.all([1, 2, 3].map(() => deploy(t, 'zero', 1, variables)));
   const [registry] = await Promise.all(replicas.map((one) => one.registry()));
@@ -222,7 +272,7 @@ cases.set('[AUTO-2] scaling to zero one by one, and back', async (t) => {
     await registry.increment('stops');
     await one.stop();
   }
-  const next = await deploy(t, 'zero', 1, { ...variables, HOLDFAST_CREATE: 'false' });
+  const next = await deploy(t, 'zero', 1, variables);
   assert.equal(await valueIn(await next.registry(), 'stops'), '3');
 });
 
@@ -237,26 +287,32 @@ cases.set('[AUTO-4] green waits until blue has stopped', async (t) => {
   assert.equal(await valueIn(await green.registry(), 'a'), 'last');
 });
 
-cases.set('[AUTO-3] [AUTO-13] replicas and commands skip a damaged newest file', async (t) => {
-  const old = await deploy(t, 'damaged', 1, OFTEN);
-  await (await old.registry()).put('a', 'saved');
-  await old.saved();
-  await old.stop();
-  const storage = s3Storage('s3://bucket/damaged', admin);
-  const { address } = storage;
-  const [newest, good] = JSON.parse((await snapshot(`list ${address} -w json`)).stdout);
-  assert.deepEqual([newest.final, good.final], [true, false]);
-  const bytes = await buffer(storage.read(newest.name, signal));
-  await storage.write(newest.name, [bytes.fill(7, 100, 110)], signal);
-  await assert.rejects(snapshot(`status ${address}/${newest.name}`), { code: 1 });
-  assert.match((await snapshot(`status ${address}/${good.name}`)).stdout, /keys: 1/);
-  const flags = `--id a --peers a=127.0.0.1:7400 --store file --data ${directory}/restored`;
-  const { stdout, stderr } = await snapshot(`restore ${address} ${flags}`);
-  assert.match(stderr + stdout, new RegExp(`using ${address}/${good.name}\n.* 1 keys`));
-  const next = await deploy(t, 'damaged', 1);
-  await next.logs(/is damaged, so an older one is tried/);
-  assert.equal(await valueIn(await next.registry(), 'a'), 'saved');
-});
+cases.set(
+  '[AUTO-3] [AUTO-13] a damaged newest file stops a start, and commands skip it',
+  async (t) => {
+    const old = await deploy(t, 'damaged', 1, OFTEN);
+    await (await old.registry()).put('a', 'saved');
+    await old.saved();
+    await old.stop();
+    const storage = s3Storage('s3://bucket/damaged', admin);
+    const { address } = storage;
+    const [newest, good] = JSON.parse((await snapshot(`list ${address} -w json`)).stdout);
+    assert.deepEqual([newest.final, good.final], [true, false]);
+    const bytes = await buffer(storage.read(newest.name, signal));
+    await storage.write(newest.name, [bytes.fill(7, 100, 110)], signal);
+    await assert.rejects(snapshot(`status ${address}/${newest.name}`), { code: 1 });
+    assert.match((await snapshot(`status ${address}/${good.name}`)).stdout, /keys: 1/);
+    const flags = `--id a --peers a=127.0.0.1:7400 --store file --data ${directory}/restored`;
+    const { stdout, stderr } = await snapshot(`restore ${address} ${flags}`);
+    assert.match(stderr + stdout, new RegExp(`using ${address}/${good.name}\n.* 1 keys`));
+    const failed = await deploy(t, 'damaged', 1);
+    await failed.logs(/snapshot revert.*corrupt-data/s);
+    await failed.stop('SIGKILL');
+    await snapshot(`revert ${address}/${good.name}`);
+    const next = await deploy(t, 'damaged', 1);
+    assert.equal(await valueIn(await next.registry(), 'a'), 'saved');
+  },
+);
 
 cases.set('[AUTO-11] one of five concurrent calls creates a file', async () => {
   const storage = s3Storage('s3://bucket/race');
@@ -302,25 +358,6 @@ cases.set('[AUTO-12] a node in a Worker saves backups', () => run('test/backups/
 cases.set('[AUTO-11] 409, 503 and pages, from a mock', () =>
   run('dist/test/process/s3-storage.test.js'),
 );
-
-// It comes last, since the starts of other cases would take the CPU from its 20 s.
-cases.set('[AUTO-3] after kill -9 of all, starts of 20 s restore, and tokens grow', async (t) => {
-  const old = await deploy(t, 'killed', 3, OFTEN);
-  const registry = await old.registry();
-  await registry.put('a', 'saved');
-  await old.saved();
-  const { token } = await registry.acquire('lock');
-  await old.stop('SIGKILL');
-  const killedAt = Date.now();
-  const next = await deployWithProbe(t, 'killed', 3, killedAt + HEAL_MS);
-  await next.logs(/s old\. It is not final/);
-  const restored = await next.registry();
-  assert.equal(await valueIn(restored, 'a'), 'saved');
-  await restored.put('a', 'served');
-  t.diagnostic(`it serves ${Date.now() - killedAt} ms after the kill`);
-  assert.ok(Date.now() < killedAt + HEAL_MS);
-  assert.ok((await restored.acquire('other', { timeout: '60s' })).token > token);
-});
 
 await describe('backups in S3', { concurrency: 5 }, () => {
   for (const [name, body] of cases) void test(name, { timeout: 300_000 }, body);

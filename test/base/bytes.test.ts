@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   ByteReader,
   ByteWriter,
@@ -21,7 +22,7 @@ test('varints of every length are read back as written', () => {
   }
 });
 
-test('any sequence of fields is read back as written', () => {
+test('any sequence of fields is read back as written', async () => {
   const field = fc.oneof(
     fc.record({ kind: fc.constant('varint' as const), value: fc.maxSafeNat() }),
     fc.record({ kind: fc.constant('f64' as const), value: fc.double({ noNaN: true }) }),
@@ -29,7 +30,7 @@ test('any sequence of fields is read back as written', () => {
     fc.record({ kind: fc.constant('text' as const), value: fc.string({ unit: 'binary' }) }),
     fc.record({ kind: fc.constant('boolean' as const), value: fc.boolean() }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(field), (fields) => {
       const writer = new ByteWriter(1);
       for (const one of fields) {
@@ -91,8 +92,8 @@ test('invalid fields and left-over bytes are rejected', () => {
   assert.throws(() => new ByteReader(Uint8Array.of(1)).end(), MalformedBytesError);
 });
 
-test('byte strings hold any bytes, and sort like them', () => {
-  fc.assert(
+test('byte strings hold any bytes, and sort like them', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.uint8Array(), (a, b) => {
       const [left, right] = [bytesToByteString(a), bytesToByteString(b)];
       assert.deepEqual(byteStringToBytes(left), a);
@@ -103,8 +104,8 @@ test('byte strings hold any bytes, and sort like them', () => {
   );
 });
 
-test('UTF-8 agrees with the platform encoder; a lone surrogate becomes U+FFFD', () => {
-  fc.assert(
+test('UTF-8 agrees with the platform encoder; a lone surrogate becomes U+FFFD', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       const expected = Buffer.from(text, 'utf8').toString('latin1');
       assert.equal(utf8ToByteString(text), expected);
@@ -112,6 +113,21 @@ test('UTF-8 agrees with the platform encoder; a lone surrogate becomes U+FFFD', 
     }),
   );
   assert.equal(byteStringToUtf8(utf8ToByteString('a\ud800b')), 'a\ufffdb');
+});
+
+test('UTF-8 keeps a byte order mark, and rejects all that is not well formed', () => {
+  assert.equal(byteStringToUtf8('\xef\xbb\xbfa'), '\ufeffa');
+  for (const bytes of ['\x80', '\xd0', '\xc0\xaf', '\xed\xa0\x80', '\xf4\x90\x80\x80'])
+    assert.throws(() => byteStringToUtf8(bytes), /not UTF-8/);
+});
+
+test('a long text that is not ASCII needs memory only for its bytes', () => {
+  const module = new URL('../../src/base/byte-strings.js', import.meta.url);
+  const program = `
+    const { byteStringToUtf8, utf8ToByteString } = await import('${module.href}');
+    console.log(byteStringToUtf8(utf8ToByteString('я'.repeat(3e6))).length);`;
+  const options = ['--max-old-space-size=64', '--input-type=module', '--eval', program];
+  assert.equal(String(execFileSync(process.execPath, options)).trim(), '3000000');
 });
 
 test('an infinite varint is rejected', () => {

@@ -20,7 +20,6 @@ const RELEASED = {
     'hostedMachines',
     'leaderNotes',
     'storedDates',
-    'entryQueries',
     'sharedElectionTimeout',
     'leases',
     'etcdApi',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Heap } from '../../src/base/index.ts';
 
 interface Item {
@@ -15,8 +15,8 @@ const step = fc.record({
   pick: fc.nat(),
 });
 
-void test('a heap agrees with a list, however items come, move and go', () => {
-  fc.assert(
+void test('a heap agrees with a list, however items come, move and go', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
       const heap = new Heap(isBefore, (item, index) => void (item.index = index));
       let model: Item[] = [];

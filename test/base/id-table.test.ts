@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { IdTable } from '../../src/base/index.ts';
 
 type Step =
@@ -22,8 +22,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.constant({ type: 'clear' }) },
 );
 
-void test('a table of ids agrees with a Map', () => {
-  fc.assert(
+void test('a table of ids agrees with a Map', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const table = new IdTable<string>();
       const model = new Map<number, string>();

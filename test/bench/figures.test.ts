@@ -1,5 +1,6 @@
 /** Medians, percentiles and ratios, which every row of the benchmark uses. */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
 import { medians, ratio, type Row } from '../../bench/measure/figures.ts';
@@ -73,8 +74,10 @@ test('processor time is finer than a tick, and unknown if a server has ended', a
   // The scheduler updates the time of a running thread only at its own ticks.
   assert.ok(cpuMs > (before.user + before.system) / 1000 - 20, `${cpuMs}`);
   assert.ok(cpuMs <= (after.user + after.system) / 1000 + 1, `${cpuMs}`);
-  // A single reading may be a whole number of ticks by chance.
-  await until('a time between two ticks', async () => (await cpuMsOfAll([process.pid])) % 10 !== 0);
+  // Only ticks count the threads that have ended, so this needs a process without any.
+  const server = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1)'], { timeout: 60_000 });
+  t.after(() => server.kill());
+  await until('a time between two ticks', async () => (await cpuMsOfAll([server.pid])) % 10 !== 0);
   await assert.rejects(cpuMsOfAll([process.pid, undefined]), /a server has ended/);
 });
 

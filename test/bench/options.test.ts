@@ -29,7 +29,7 @@ test('an invalid option is rejected with its name and the valid values', () => {
     [{ time: '3' }, /--time 3: from 100ms to 10m/],
     [{ time: '99ms' }, /--time 99ms/],
     [{ time: '11m' }, /--time 11m/],
-    [{ node: 'latest' }, /--node latest: a version like 24/],
+    [{ node: 'latest' }, /--node latest: a version like 26/],
     [{ compare: '0.3.0,0.4.0' }, /--compare 0.3.0,0.4.0: one run takes one release or commit/],
   ];
   for (const [raw, message] of cases) {
@@ -56,11 +56,11 @@ test('--summary compares the file store with etcd, and --rows narrows it', () =>
   assert.deepEqual(parseOptions({ summary: true, rows: 'locks' }, all).rows, ['locks']);
 });
 
-test('published figures come from the package on Node.js 24', () => {
-  const runs = [{ summary: true }, { summary: true, node: '20' }, { compare: 'release' }];
+test('published figures come from the package', () => {
+  const runs = [{ summary: true }, { summary: true, node: '27' }, { compare: 'release' }];
   const all = runs.map((raw) => parseOptions({ rows: 'put', ...raw }, FAMILIES));
   const measured = all.map(({ node, isPacked }) => `${node} ${isPacked}`);
-  assert.deepEqual(measured, ['24 true', '20 true', 'undefined true']);
+  assert.deepEqual(measured, ['undefined true', '27 true', 'undefined true']);
 });
 
 test('beside an earlier build, the measured time is split into turns', () => {

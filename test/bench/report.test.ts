@@ -5,6 +5,7 @@ import type { Figures, Row } from '../../bench/measure/figures.ts';
 import { changesSince } from '../../bench/report/against-earlier.ts';
 import { redisTable } from '../../bench/report/against-redis.ts';
 import { COMPARISONS, comparisonsOf, comparisonTable } from '../../bench/report/comparisons.ts';
+import { featureTable } from '../../bench/report/features.ts';
 import { GOALS, verdictOf } from '../../bench/report/goals.ts';
 import { page } from '../../bench/report/page.ts';
 import { plot } from '../../bench/report/plot.ts';
@@ -99,9 +100,18 @@ test('the comparisons show puts on another store', () => {
 test('a service is shown as ratios to Redis, with those of the earlier release', () => {
   const rows = rates('service', 'get', { redis: 1000, leader: 2000, 'leader 0.6.0': 250 });
   const line = (earlier?: string): string => redisTable(rows, earlier).split('\n')[2]!;
-  assert.equal(line(), '| get | 1,000 | failed | failed | 2.0x | failed |');
+  assert.equal(line(), '| get | 1,000 | failed | failed | failed | 2.0x | failed |');
   assert.match(line('0.6.0'), /\| 2\.0x \(0\.25x\) \|/);
   assert.equal(redisTable(ROWS, undefined), '');
+});
+
+test('a feature is shown as the ratio of its time to that of its baseline', () => {
+  const point = 'update, 100 at once';
+  const rows = Object.entries({ holdfast: 30, baseline: 20 }).map(([contestant, micros]) => {
+    return { family: 'features', point, x: undefined, contestant, runs: [{ micros }] };
+  });
+  assert.match(featureTable(rows), /\n\| update \| .* \| 10 at once \| - \| 1\.5 \|\n$/);
+  assert.equal(featureTable(ROWS), '');
 });
 
 test('less is better for some goals', () => {

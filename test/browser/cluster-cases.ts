@@ -11,6 +11,7 @@ import { DiskShim, setShimFault } from '../../jepsen-lite/real/disk-shim/shim.ts
 import { ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect, type Registry } from '../../src/client/index.ts';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { runInit } from '../support/init.ts';
 import { freePorts } from '../support/ports.ts';
 import { browser, shows } from './browser.ts';
 
@@ -135,12 +136,13 @@ test('[NODE-403] the live page names the node whose disk is slow, and what it co
 
 test('[REPLICA-54] the page of a spare leads to a member, which lists all replicas', async () => {
   const discover = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const common = { discover, create: true, voters: 1, http: true, log: () => undefined };
-  const nodes = await Promise.all(
+  const common = { discover, voters: 1, http: true, log: () => undefined };
+  const starting = Promise.all(
     discover.map((listen, i) =>
       Holdfast.start({ ...common, listen, zone: `zone-${i}`, store: new MemoryLogStore() }),
     ),
   );
+  const [nodes] = await Promise.all([starting, runInit({ discover })]);
   const page = await browser.newPage();
   try {
     const spare = nodes.find((node) => node.status().role === 'spare')!;

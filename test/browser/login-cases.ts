@@ -28,7 +28,7 @@ before(async () => {
   await access.addUser(USER, { roles: ['jobs'], password: 'a' });
   await registry.put('jobs/nightly', 'at 3');
   await registry.put('payroll/ada', 'secret');
-  await access.close();
+  await access.enableAuth();
 });
 
 after(() => node.stop());

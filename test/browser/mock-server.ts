@@ -127,7 +127,7 @@ function resultOf(mock: Mock, method: string, url: URL, body: string): unknown {
     case 'GET sessions':
       return sessionsOf(mock, query, at);
     case 'GET keys':
-      return keysOf(mock, query, at);
+      return query.has('key') ? namedKeys(mock, query, at) : keysOf(mock, query, at);
     case 'GET key': {
       const key = query.get('key') ?? '';
       const revision = Number(query.get('revision') ?? Infinity);
@@ -225,6 +225,14 @@ function keyView(key: string, version: Version, mock: Mock, at: number): KeyView
     node: 'b',
     ...(client && { client }),
   };
+}
+
+function namedKeys(mock: Mock, query: URLSearchParams, at: number): KeysView {
+  const keys = query.getAll('key').flatMap((name) => {
+    const version = stateAt(mock.keys.get(name), at);
+    return version === undefined ? [] : [keyView(name, version, mock, at)];
+  });
+  return { revision: mock.revision, keys };
 }
 
 function keysOf(mock: Mock, query: URLSearchParams, at: number): KeysView {

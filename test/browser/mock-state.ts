@@ -173,7 +173,16 @@ export function put(
 }
 
 function place(session: number, at: number, who: ClientView, ttlMs = JOB_TTL_MS): QueueEntryView {
-  return { session, client: who, label: '', token: session * 10, since: at, ttlMs, delayed: false };
+  return {
+    session,
+    client: who,
+    label: '',
+    token: session * 10,
+    since: at,
+    grantedAt: at,
+    ttlMs,
+    delayed: false,
+  };
 }
 
 function openSession(

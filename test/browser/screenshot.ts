@@ -42,6 +42,8 @@ async function takeScreenshot(client: HoldfastClient): Promise<void> {
   await page.goto(`http://${first?.status?.leaderAddress}/`);
   await page.locator('.row').filter({ hasText: 'jobs/nightly-report' }).first().click();
   await page.locator('#details ol li').first().waitFor();
+  // A click scrolls the details into view.
+  await page.evaluate('scrollTo(0, 0)');
   await page.screenshot({ path: FILE });
   // On a busy machine the headline may report a slow node. Such a picture should be taken again.
   console.log(`wrote ${FILE}, with the headline: ${await page.locator('h1').innerText()}`);

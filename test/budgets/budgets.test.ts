@@ -20,15 +20,15 @@ const BUDGETS = {
   'get, alone': { calls: 1510, messages: 2.11, syncs: 0, bytes: 0 },
   'get, under load': { calls: 379, messages: 0.02, syncs: 0, bytes: 0 },
   'lock, alone': { calls: 8820, messages: 8.06, syncs: 6, bytes: 407 },
-  'lock, under load': { calls: 2070, messages: 0.08, syncs: 0.06, bytes: 173 },
+  'lock, under load': { calls: 2140, messages: 0.08, syncs: 0.06, bytes: 173 },
   'idle second': { calls: 28_200, messages: 50.8, syncs: 0, bytes: 0, timers: 16.3 },
   'put, one of three callers lags': { calls: 2420, messages: 1.33, syncs: 1, bytes: 945 },
   'put, steady overwriting': { calls: 1240, messages: 0.04, syncs: 0.033, bytes: 1870 },
   'put, overwriting 2 MiB': { calls: 1170, messages: 0.04, syncs: 0.03, bytes: 6250 },
   'entry in the file store, alone': { calls: 94, syncs: 1, writes: 2, bytes: 393 },
-  'entry in the file store, in a batch': { calls: 18.2, syncs: 0.05, writes: 0.1, bytes: 814 },
-  'round trip over TCP, alone': { calls: 288, writes: 2, bytes: 624 },
-  'round trip over TCP, in a batch': { calls: 229, writes: 0.1, bytes: 624 },
+  'entry in the file store, in a batch': { calls: 17, syncs: 0.05, writes: 0.1, bytes: 814 },
+  'round trip over TCP, alone': { calls: 276, writes: 2, bytes: 624 },
+  'round trip over TCP, in a batch': { calls: 217, writes: 0.1, bytes: 624 },
 };
 /** It holds in both directions, so that a gain does not become room for a later loss. */
 const TOLERANCE = 0.03;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { connect } from '../../src/client/index.ts';
-import { readAdmin, restoreAdmin } from '../../src/cli/admin-file.ts';
+import { readAdmin, restoreAdmin } from '../../src/cli/logins/admin-file.ts';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
 import { freePorts } from '../support/ports.ts';
 import { startCli } from './run-cli.ts';
@@ -32,7 +32,7 @@ test('[CLI-530] a node gives a lost admin all rights and a password again', asyn
   const { access } = node.registry;
   await restoreAdmin(node, { name: 'new', password: 'n' });
   await access.addUser('ada', { password: 'forgotten' });
-  await access.close();
+  await access.enableAuth();
   await restoreAdmin(node, { name: 'ada', password: 'a' });
   for (const [user, password] of Object.entries({ new: 'n', ada: 'a' })) {
     await using client = await connect({ endpoints: [node.address], user, password });

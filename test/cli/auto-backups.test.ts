@@ -54,7 +54,7 @@ test('[AUTO-12] status, metrics and the page show backups, and a second cluster'
   const status = `status --endpoints ${other.address}`;
   assert.match((await run(status)).stderr, /shown: it belongs to another cluster/);
   await other.registry.access.addUser('ops', { roles: ['root'], password: 'o' });
-  await other.registry.access.close();
+  await other.registry.access.enableAuth();
   const anonymous = (await run(`${status} -w json`)).stdout;
   assert.match(JSON.parse(anonymous)[0].backups.problem, /backups fail/);
   assert.doesNotMatch(anonymous, /shown/);
@@ -122,7 +122,7 @@ test('[AUTO-20] [AUTO-25] revert takes a file from elsewhere, plain or in gzip',
   const old = service();
   await old.start();
   await old.registry.increment('count');
-  await run(`snapshot save first.hfb --endpoints ${old.status().node!.address}`);
+  await run('snapshot save first.hfb', { HOLDFAST_DATA: join(cwd, 'shop') });
   await old.stop();
   const download = join('downloads', '20300101T000000Z-1-1-1.hfb.gz');
   mkdirSync(join(cwd, 'downloads'));

@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+
 import { storeKindsIn } from '../../src/cli/store-choice.ts';
 import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
@@ -93,13 +93,6 @@ for (const store of ['sqlite', 'level']) {
     await stop(again);
   });
 }
-
-test('[CLI-24] the directory of another kind of store is rejected', async () => {
-  const first = start(...flags('a', await address(), 'sqlite', 'kind'));
-  await first.printed(/a serves/);
-  await stop(first);
-  await rejected(1, /sqlite store/, ...flags('a', await address(), 'level', 'kind'));
-});
 
 test('[CLI-207] a node whose files were deleted under it says so when it ends', async () => {
   for (const kind of ['file', 'sqlite', 'level']) {
@@ -194,13 +187,12 @@ function moduleUrl(code: string): string {
 
 test('[CLI-33] a store whose driver is not installed says what to install', async () => {
   const drivers = { sqlite: 'better-sqlite3', level: 'classic-level' };
-  const hook = `export async function resolve(name, context, next) {
+  const hook = `import { registerHooks } from 'node:module';
+  registerHooks({ resolve(name, context, next) {
     if (!${JSON.stringify(Object.values(drivers))}.includes(name)) return next(name, context);
     throw Object.assign(new Error('not found'), { code: 'ERR_MODULE_NOT_FOUND' });
-  }`;
-  const register = `import { register } from 'node:module'; register('${moduleUrl(hook)}');`;
-  // The successor of `register` is not in Node.js 20, and newer versions deprecate `register`.
-  process.env['NODE_OPTIONS'] = `--disable-warning=DEP0205 --import ${moduleUrl(register)}`;
+  } });`;
+  process.env['NODE_OPTIONS'] = `--import ${moduleUrl(hook)}`;
   try {
     for (const [store, driver] of Object.entries(drivers)) {
       const message = new RegExp(`--store ${store} needs a driver.*npm install ${driver}@`);
@@ -220,37 +212,16 @@ test('[CLI-186] a driver built for another Node.js says how to build it anew', a
   await writeFile(file, hook);
   process.env['NODE_OPTIONS'] = `--require ${file}`;
   try {
-    for (const [store, driver] of [
-      ['sqlite', 'better-sqlite3'],
-      ['level', 'classic-level'],
+    for (const [store, remedy] of [
+      ['sqlite', 'npm install better-sqlite3@13'],
+      ['level', 'npm run install --prefix node_modules/classic-level'],
     ] as const) {
-      const message = new RegExp(`wrong-driver: .*npm run install --prefix node_modules/${driver}`);
+      const message = new RegExp(`wrong-driver: .*${remedy}`);
       const other = start(...flags('a', await address(), store, `other-${store}`));
       assertRejected(1, message, await other.result);
     }
     // A driver that does not load counts as missing: new data go into the file store.
     const data = join(directory, 'usual');
-    const usual = start('--id', 'a', '--listen', await address(), '--data', data);
-    await usual.printed(/a serves/);
-    await stop(usual);
-    assert.deepEqual(storeKindsIn(data), ['file']);
-  } finally {
-    delete process.env['NODE_OPTIONS'];
-  }
-});
-
-test('[CLI-186] better-sqlite3 13 is rejected on a Node.js that it would crash', async () => {
-  const manifest = fileURLToPath(import.meta.resolve('better-sqlite3/package.json'));
-  const hook = `Object.defineProperty(process.versions, 'napi', { value: '9' });
-    require(${JSON.stringify(manifest)}).version = '13.2.0';`;
-  const file = join(directory, 'newer-driver.cjs');
-  await writeFile(file, hook);
-  process.env['NODE_OPTIONS'] = `--require ${file}`;
-  try {
-    const named = start(...flags('a', await address(), 'sqlite', 'newer-named'));
-    const message = /wrong-driver: .* 13\.2\.0 does not run .*npm install better-sqlite3@12/;
-    assertRejected(1, message, await named.result);
-    const data = join(directory, 'newer-usual');
     const usual = start('--id', 'a', '--listen', await address(), '--data', data);
     await usual.printed(/a serves/);
     await stop(usual);

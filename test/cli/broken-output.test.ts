@@ -174,7 +174,7 @@ print(said.decode())
 `;
 
 test('[CLI-180] the log goes to the terminal to which the output was sent', async () => {
-  const log = new URL('../../src/cli/nonblocking-terminal.js', import.meta.url).href;
+  const log = new URL('../../src/cli/streams/nonblocking-terminal.js', import.meta.url).href;
   const script = `
     import { nonblockingTerminal } from '${log}';
     nonblockingTerminal(process.stdout).write('a line ');`;

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
-import { CertificateFiles } from '../../src/cli/certificate-watch.ts';
+import { CertificateFiles } from '../../src/cli/logins/certificate-watch.ts';
 import type { CertificateTexts } from '../../src/index.ts';
 
 let directory = '';

@@ -55,6 +55,8 @@ for (const rule of RULES) {
     for (const id of ['b', 'c']) cluster.loseDisk(id);
     await cluster.recover('a');
     await cluster.serve('a', []).printed(/ serves /);
+    await cluster.kill('a');
+    await cluster.serve('a', [], '--join').printed(/ serves /);
     for (const id of ['b', 'c']) {
       const added = `${id}=${cluster.addresses.get(id)}`;
       cluster.serve(id, id === 'b' ? [] : INITIAL_MEMBERS, ...(id === 'b' ? ['--join'] : []));
@@ -99,7 +101,7 @@ for (const rule of RULES) {
   });
 }
 
-test('[NODE-114] an empty node gets into a cluster of release 0.2.0 after a snapshot', async () => {
+test('[NODE-114] an empty node gets into the last release’s cluster after a snapshot', async () => {
   const released = cliOf(buildOf(RELEASES.at(-1)!, 'packed'));
   await using cluster = await bootstrapped(undefined, released);
   cluster.program = undefined;

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { createStore, type DurableKind } from '../../src/cli/store-choice.ts';
+import { existingStore, storeIn, type DurableKind } from '../../src/cli/store-choice.ts';
 import type { NodeId, Term } from '../../src/raft/index.ts';
 import {
   assertLog,
@@ -77,7 +77,7 @@ const VOTE = { term: 7 as Term, votedFor: 'b' as NodeId };
 
 /** A store whose log begins before its snapshot. */
 async function fill(kind: DurableKind, data: string): Promise<void> {
-  const store = await createStore(kind, data);
+  const store = await storeIn(kind, data);
   await store.open({ newStoreId: 'the store' });
   await store.write({ metadata: VOTE, entries: entries(1, 20) });
   await store.saveSnapshot(snapshotMeta(12), chunksOf(bytesOf('the snapshot')));
@@ -86,7 +86,7 @@ async function fill(kind: DurableKind, data: string): Promise<void> {
 }
 
 async function assertMoved(kind: DurableKind, data: string): Promise<void> {
-  const store = await createStore(kind, data);
+  const store = await storeIn(kind, data);
   const found = await store.open({ newStoreId: 'another' });
   assert.deepEqual([found.storeId, found.metadata], ['the store', VOTE]);
   await assertLog(store, entries(13, 20));
@@ -123,7 +123,7 @@ test('[CLI-504] a change that was interrupted between two stores is finished', a
   cpSync(data, before, { recursive: true });
   assert.equal((await runCli(['change-store', '--data', data, '--to', 'file'])).code, 0);
   cpSync(join(before, 'level'), join(data, 'level'), { recursive: true });
-  await assert.rejects(createStore('file', data), /holds the data of a level store/);
+  await assert.rejects(existingStore('file', data), /change-store was interrupted/);
   const { code, stderr } = await runCli(['change-store', '--data', data, '--to', 'file']);
   assert.equal(code, 0, stderr);
   assert.equal(existsSync(join(data, 'level')), false);
@@ -138,7 +138,7 @@ test('[CLI-504] a change that was interrupted between two stores is finished', a
   // Two stores that differ cannot be the result of an interrupted `change-store`.
   await fill('sqlite', before.replace('before', 'else'));
   cpSync(join(directory, 'else'), data, { recursive: true });
-  const more = await createStore('sqlite', join(directory, 'else'));
+  const more = await storeIn('sqlite', join(directory, 'else'));
   await more.open({ newStoreId: 'x' });
   await more.storeEntries(entries(21, 21));
   await more.close();
@@ -193,7 +193,7 @@ test('[CLI-505] nothing else uses a data directory until its change is complete'
     assert.match(stderr, /data-in-use/, other[0]);
   }
   // An earlier release checks only the lock of the store itself.
-  const old = await createStore('sqlite', data);
+  const old = await storeIn('sqlite', data);
   await assert.rejects(old.open({ newStoreId: 'x' }), { code: 'data-in-use' });
   writeFileSync(go, '');
   const { code, stderr } = await first.result;

@@ -193,8 +193,8 @@ test('[CLI-6] closing a session releases its lock', async () => {
   await rejected(1, /session-expired|not-found/, 'session', 'close', String(held.session));
 });
 
-test('[CLI-7] import and export: TSV and JSON lines there and back', async () => {
-  const lines = 'imp/a\tone\n{"key":"imp/b","value":{"n":2}}\n\nimp/c\tthree\twith a tab\n';
+test('[CLI-7] import and export: lines go in, and JSON lines come out', async () => {
+  const lines = 'imp/a\tone\nimp/b\t{"n":2}\n\nimp/c\tthree\twith a tab\n';
   const imported = await startCli(['import', '-', '--endpoints', single.endpoint], lines).result;
   assert.equal(imported.code, 0, imported.stderr);
   assert.match(imported.stderr, /3 acknowledged/);
@@ -209,14 +209,14 @@ test('[CLI-7] import and export: TSV and JSON lines there and back', async () =>
   assert.equal(await ok('export', 'imp/'), exported, 'a place in a queue cannot be imported');
 });
 
-test('[CLI-8] a bad line of an import is named, the others are imported, exit 2', async () => {
+test('[CLI-8] a bad line of an import is named, nothing is imported, exit 2', async () => {
   const result = await startCli(
     ['import', '-', '--endpoints', single.endpoint],
-    'no tab\nbad/ok\tfine\n',
+    'bad/ok\tfine\nno tab\n',
   ).result;
   assert.equal(result.code, 2);
-  assert.match(result.stderr, /line 1: no TAB/);
-  assert.equal(await ok('get', 'bad/ok'), 'fine\n');
+  assert.match(result.stderr, /nothing was imported: line 2: no TAB/);
+  await rejected(1, /not-found/, 'get', 'bad/ok');
 });
 
 test('[CLI-9] watch prints what is committed, from a revision on', async () => {
@@ -294,6 +294,7 @@ test('[CLI-12] bad usage: one line, exit 2', async () => {
   await rejected(2, /--limit/, 'list', '--limit', 'x');
   await rejected(2, /cannot read/, 'import', '/nonexistent/file');
   await rejected(2, /cannot read/, 'import', '/');
+  await rejected(2, /--format takes one of json, /, 'import', '/', '--format', 'xml');
 });
 
 interface ErrorOutput {
@@ -355,13 +356,6 @@ test('[CLI-13] help has examples, exit codes and every command', async () => {
   assert.doesNotMatch(stdout, /^Commands:|^ {2}access /m);
 });
 
-/** The examples of a deprecated command show its successor. */
-const DEPRECATED: Readonly<Record<string, string>> = {
-  'holdfast access close': 'holdfast auth enable',
-  'holdfast access open': 'holdfast auth disable',
-  'holdfast access status': 'holdfast auth status',
-};
-
 test('[CLI-13] the help of every command has an example', () => {
   const faults: string[] = [];
   const visit = (command: Command, parents: string): void => {
@@ -369,7 +363,7 @@ test('[CLI-13] the help of every command has an example', () => {
     let help = '';
     command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
     const [, shown = ''] = help.split('\nExamples:\n');
-    const isShown = shown.includes(DEPRECATED[name] ?? name);
+    const isShown = shown.includes(name);
     if (command.commands.length === 0 && !isShown) faults.push(name);
     for (const child of command.commands) visit(child, `${name} `);
   };
@@ -380,7 +374,7 @@ test('[CLI-13] the help of every command has an example', () => {
 });
 
 test('[CLI-12] a usage error names the help of its command', async () => {
-  await rejected(2, /got 2; see holdfast get --help\n$/, 'get', 'a', 'b');
+  await rejected(2, /got 2: a, b; see holdfast get --help\n$/, 'get', 'a', 'b');
   await rejected(2, /see holdfast member add --help\n$/, 'member', 'add');
 });
 

@@ -127,7 +127,7 @@ test('[CONF-4] the file is YAML or JSON, as editors and Windows save it', async 
 });
 
 test('[REPLICA-50] the settings of a replica come from flags, variables and the file', async () => {
-  const file = inFile('discover: [h:1, srv:2]\ncreate: 2030-01-31T18:00+01:00\nvoters: 5\nid:');
+  const file = inFile('discover: [h:1, srv:2]\nvoters: 5\nid:');
   const environment = variables({
     HOLDFAST_ZONE: 'z',
     HOLDFAST_HAND_OVER: '0',
@@ -136,23 +136,15 @@ test('[REPLICA-50] the settings of a replica come from flags, variables and the 
   const options: Record<string, unknown> = {
     ...startOptions(checkConfig([environment, file]).values),
   };
-  const names = ['discover', 'create', 'voters', 'zone', 'handOver', 'restore', 'id', 'peers'];
+  const names = ['discover', 'voters', 'zone', 'handOver', 'restore', 'id', 'peers'];
   assert.deepEqual(
     names.map((name) => options[name]),
-    [['h:1', 'srv:2'], new Date('2030-01-31T17:00Z'), 5, 'z', 0, 'b', undefined, undefined],
+    [['h:1', 'srv:2'], 5, 'z', 0, 'b', undefined, undefined],
   );
-  const replica = ['--discover', 'dns:app:7400', '--store', 'memory'];
-  const right = [...replica, '--create', 'true'];
+  const right = ['--discover', 'dns:app:7400', '--store', 'memory'];
   // Flags override the fixed peers that are still in the node's file.
   const shown = await config([...right, '--config', save('fixed.yaml', SAMPLE)]);
   assert.match(shown.stdout, /^id\t-\t.*^discover\tdns:app:7400\t--discover$.*^voters\t3\t/ms);
-  await rejected(/serve needs --create.*starts empty/, replica);
-  await rejected(/--create: it must be true, false, or a date/, [
-    ...replica,
-    '--create',
-    '2030-02-30',
-  ]);
-  await rejected(/--create: it must be/, [...replica, '--create', '2030-01-31T18:00']);
   await rejected(/--discover: it must be dns:NAME:PORT/, [...right, '--discover', 'dns:app']);
   await rejected(/--voters: it must be 1, 3, 5 or 7/, [...right, '--voters', '4']);
   await rejected(/--hand-over: it must be 0 or a duration/, [...right, '--hand-over', 'soon']);

@@ -4,7 +4,6 @@ import { decodeRequest, encodeResponse, RESPONSE_FRAME } from '../../src/protoco
 import type { Request, Response } from '../../src/protocol/index.ts';
 import {
   acceptHello,
-  CLIENT_PROTOCOL_VERSION,
   encodeClientWelcome,
   encodeFrame,
   readHello,
@@ -20,8 +19,7 @@ export function serveAsNode(
   readHello(socket, {}, (result) => {
     if (result.type !== 'hello') return;
     const names = { nodeId: name, clusterName: name, clusterId: name, leaderAddress: '' };
-    const clientProtocolVersion = CLIENT_PROTOCOL_VERSION;
-    acceptHello(socket, result.hello, encodeClientWelcome({ ...names, clientProtocolVersion }));
+    acceptHello(socket, result.hello, encodeClientWelcome({ ...names }));
     receiveFrames(socket, result.decoder, {
       frame: ({ head }) => {
         socket.write(encodeFrame(RESPONSE_FRAME, encodeResponse(respond(decodeRequest(head)))));

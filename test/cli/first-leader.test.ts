@@ -1,5 +1,8 @@
 /** status: a cluster that has just started. */
 import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { freePorts } from '../support/ports.ts';
 import { runCli, startCli } from './run-cli.ts';
@@ -46,6 +49,28 @@ test('[CLI-187] [CLI-202] status waits for a first leader, and shows all members
     assert.equal(healthy.code, 0, 'health checks of these nodes must not fail for another one');
   } finally {
     for (const node of nodes) node.kill('SIGTERM');
+    await Promise.all(nodes.map((node) => node.result));
+  }
+});
+
+test('[CLI-187] status also waits for nodes on disks, whose log begins beyond 0', async () => {
+  await using directory = await mkdtempDisposable(join(tmpdir(), 'holdfast-first-leader-'));
+  const addresses = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const peers = addresses.map((address, at) => `n${at}=${address}`).join(',');
+  const settings = ['--store', 'file', '--peers', peers, '--set', 'electionTimeoutMs=60000'];
+  const nodes = addresses.map((address, at) => {
+    const own = ['--id', `n${at}`, '--listen', address, '--data', join(directory.path, `${at}`)];
+    return startCli(['serve', ...own, ...settings]);
+  });
+  try {
+    await Promise.all(nodes.map((node) => node.printed(/bootstrapped the cluster/)));
+    const beganAtMs = performance.now();
+    const status = await runCli(['status', '-w', 'json', '--endpoints', addresses.join(',')]);
+    assert.ok(JSON.parse(status.stdout)[0].commitIndex > 0);
+    assert.match(status.stderr, /no-leader/);
+    assert.ok(performance.now() - beganAtMs >= 3_000);
+  } finally {
+    for (const node of nodes) node.kill('SIGKILL');
     await Promise.all(nodes.map((node) => node.result));
   }
 });

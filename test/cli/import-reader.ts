@@ -1,43 +1,37 @@
 /** Runs the reader of `import` without a cluster. */
 import assert from 'node:assert/strict';
 import { readRecords, type ReadOptions } from '../../src/cli/import/index.ts';
-import type { ImportRecord } from '../../src/cli/import/record.ts';
+import { toUtf8 } from '../../src/cli/import/input-text.ts';
+import type { RecordList } from '../../src/cli/import/record-list.ts';
 
-interface Read {
-  readonly pairs: Readonly<Record<string, string>>;
-  readonly records: readonly ImportRecord[];
-  readonly faults: readonly string[];
+type Input = Uint8Array | string;
+type Options = ReadOptions & { readonly encoding?: string };
+
+export async function read(input: Input, options: Options = {}): Promise<RecordList> {
+  return readRecords(await toUtf8(Buffer.from(input), options.encoding), options);
 }
 
-/** Reads an input that arrives in chunks of some bytes. */
-export async function read(
-  input: Uint8Array | string,
-  options: ReadOptions = {},
-  chunkBytes = 7,
-): Promise<Read> {
-  const bytes = Buffer.from(input);
-  const chunks = async function* (): AsyncGenerator<Buffer> {
-    for (let at = 0; at < bytes.length; at += chunkBytes) {
-      yield bytes.subarray(at, at + chunkBytes);
-    }
-  };
-  const records: ImportRecord[] = [];
-  const faults: string[] = [];
-  for await (const { line, parsed } of readRecords(chunks(), options)) {
-    if (parsed.type === 'record') records.push(parsed.record);
-    if (parsed.type === 'bad') faults.push(`${line}: ${parsed.reason}`);
-  }
+/** Checks that the input has exactly these keys and values, and returns the notes on it. */
+export async function reads(
+  input: Input,
+  expected: Readonly<Record<string, string>>,
+  options: Options = {},
+): Promise<readonly string[]> {
+  const { records, notes } = await read(input, options);
   const pairs = records.map(({ key, value }) =>
     [key, value].map((one) => Buffer.from(one).toString()),
   );
-  return { pairs: Object.fromEntries(pairs), records, faults };
+  assert.deepEqual(Object.fromEntries(pairs), expected, String(input));
+  return notes;
 }
 
-export async function reads(
-  input: Uint8Array | string,
-  expected: Readonly<Record<string, string>>,
-  options: ReadOptions = {},
+/** Checks that the whole input is rejected, for this cause in this line. */
+export async function rejects(
+  input: Input,
+  line: number,
+  cause: RegExp,
+  options: Options = {},
 ): Promise<void> {
-  const { pairs, faults } = await read(input, options);
-  assert.deepEqual({ pairs, faults }, { pairs: expected, faults: [] }, String(input));
+  const message = new RegExp(`^nothing was imported: line ${line}: .*${cause.source}`);
+  await assert.rejects(read(input, options), { message, exitCode: 2 }, String(input));
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
-import { retryingPut } from '../../src/cli/import/put-records.ts';
+import { retrier } from '../../src/cli/import/put-records.ts';
 import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
 
@@ -79,10 +79,9 @@ test('[CLI-173] an import gives up once no put has succeeded for the time of --w
     tries++;
     return Promise.reject(new HoldfastError('no-quorum', 'two of three are away'));
   };
-  const record = { key: 'a', value: '1' };
-  await assert.rejects(retryingPut(away, 500)(record), /two of three/);
+  await assert.rejects(retrier(500)(away), /two of three/);
   assert.ok(tries > 1, `${tries} tries`);
-  await assert.rejects(retryingPut(reject, 60_000)(record), /by another/);
+  await assert.rejects(retrier(60_000)(reject), /by another/);
 });
 
 test('[CLI-174] export keeps bytes and TTLs, and import puts them back', async () => {
@@ -108,6 +107,74 @@ test('[CLI-174] export keeps bytes and TTLs, and import puts them back', async (
   assert.match(stderr, /1 of the keys expire, which TSV cannot record/);
 });
 
+async function countOf(prefix: string): Promise<number> {
+  return Number((await holdfast('list', prefix, '--count')).stdout);
+}
+
+/** Lines for the keys `PREFIX0`, `PREFIX1` and so on. */
+function linesUnder(prefix: string, count: number, value = '1'): string {
+  return Array.from({ length: count }, (_, i) => `${prefix}${i}\t${value}\n`).join('');
+}
+
+test('[CLI-174] import reads what list prints as JSON', async () => {
+  await holdfast('put', 'listed/a', 'MTAw', '--ttl', '1h');
+  const listed = file('listed.json', (await holdfast('list', 'listed/', '-w', 'json')).stdout);
+  await holdfast('import', listed, '--prefix', 'copy/');
+  const copy = JSON.parse((await holdfast('get', 'copy/listed/a', '-w', 'json')).stdout);
+  assert.equal(copy.value, 'MTAw');
+  assert.ok(copy.ttlMs > 0);
+});
+
+test('[CLI-8] a record beyond a limit is found before the first put', async () => {
+  const limits = JSON.parse((await holdfast('limits', '-w', 'json')).stdout);
+  const head = `key\tvalue\tttlMs\n${linesUnder('limit/', 1200)}`;
+  for (const [row, cause] of [
+    [`${'é'.repeat(limits.maxKeyBytes / 2)}k\t1`, /maxKeyBytes/],
+    [`k\t${'v'.repeat(limits.maxValueBytes + 1)}`, /maxValueBytes/],
+    [`k\t1\t${limits.maxTtlMs + 1}`, /maxTtlMs/],
+    ['\0k\t1', /zero byte/],
+  ] as const) {
+    const { code, stderr } = await runCli([
+      'import',
+      file('l.tsv', head + row),
+      '--endpoints',
+      endpoint,
+    ]);
+    assert.equal(code, 2, stderr);
+    assert.match(stderr, /nothing was imported: line 1202: /);
+    assert.match(stderr, cause);
+    assert.equal(await countOf('limit/'), 0);
+  }
+});
+
+test('[CLI-173] transactions fit the limits, and the last record of a key counts', async () => {
+  const limits = JSON.parse((await holdfast('limits', '-w', 'json')).stdout);
+  const large = linesUnder('fit/large', 3, 'v'.repeat(limits.maxValueBytes));
+  const input = `fit/a\tfirst\n${linesUnder('fit/', 50)}${large}fit/a\tsecond\nfit/a\tlast\n`;
+  await holdfast('limits', 'set', 'maxTxnOps=7');
+  const { stdout } = await holdfast('import', file('fit.tsv', input), '-w', 'json');
+  await holdfast('limits', 'set', `maxTxnOps=${limits.maxTxnOps}`);
+  assert.equal(JSON.parse(stdout).acknowledged, 54);
+  assert.equal(await countOf('fit/'), 54);
+  assert.equal((await holdfast('get', 'fit/a')).stdout, 'last\n');
+});
+
+test('[CLI-173] an import stops at a rejected transaction, and says how far it came', async () => {
+  await holdfast('lock', 'stop/25', '--ttl', '1h');
+  const flags = ['--concurrency', '10', '--endpoints', endpoint];
+  const { code, stderr } = await runCli([
+    'import',
+    file('s.tsv', linesUnder('stop/', 50)),
+    ...flags,
+  ]);
+  assert.equal(code, 1, stderr);
+  assert.match(
+    stderr,
+    /20 acknowledged .*, 30 not imported\n.*import stopped.*first error: locked/,
+  );
+  assert.equal((await holdfast('export', 'stop/')).stdout.match(/\n/g)?.length, 20);
+});
+
 test('[CLI-176] get --raw prints a value to the byte, and get adds a newline', async () => {
   await holdfast('put', 'raw', 'two\nlines');
   assert.equal((await holdfast('get', 'raw', '--raw')).stdout, 'two\nlines');
@@ -120,7 +187,8 @@ test('[CLI-176] get --raw prints a value to the byte, and get adds a newline', a
 test('[CLI-177] no command sends control characters of keys and values to a terminal', async () => {
   const red = '\u001b[31m\u009b1m\u202ered\r';
   const shown = String.raw`\x1b[31m\x9b1m\u202ered\r`;
-  await holdfast('put', `t/${red}`, `${red}\tand\nmore`);
+  const put = await holdfast('put', `t/${red}`, `${red}\tand\nmore`, '-w', 'json');
+  const from = String(JSON.parse(put.stdout).modRevision);
   const { isTTY } = process.stdout;
   process.stdout.isTTY = true;
   try {
@@ -134,8 +202,7 @@ test('[CLI-177] no command sends control characters of keys and values to a term
       ['list', 't/', '-w', 'table'],
       ['export', 't/'],
       ['export', 't/', '--format', 'csv'],
-      ['export', 't/', '--format', 'spreadsheet'],
-      ['watch', 't/', '--from', '1', '--count', '1'],
+      ['watch', 't/', '--from', from, '--count', '1'],
     ];
     for (const command of commands) {
       const { stdout } = await holdfast(...command);

@@ -13,7 +13,7 @@ import { basename, dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { LevelMedium } from '../../adapters/level/level-medium.ts';
 import { SqliteMedium } from '../../adapters/sqlite/sqlite-medium.ts';
-import { createStore, storeIn, usualStoreKind } from '../../src/cli/store-choice.ts';
+import { storeIn, usualStoreKind } from '../../src/cli/store-choice.ts';
 import type { DurableKind } from '../../src/cli/store-choice.ts';
 import { codec } from '../../src/gateways/etcd/api/index.ts';
 import { backupStore, copyLogStore, Holdfast } from '../../src/index.ts';
@@ -35,8 +35,7 @@ const clusterIds = new Map<DurableKind, string>();
 let address = '';
 
 async function start(data: string, kind = usualStoreKind(data)) {
-  const store = await createStore(kind, data);
-  return await Holdfast.start({ id: 'a', peers: { a: address }, store, log: () => {} });
+  return await Holdfast.start({ id: 'a', peers: { a: address }, data, store: kind, log: () => {} });
 }
 
 before(async () => {
@@ -255,7 +254,8 @@ for (const [name, operation] of Object.entries(OPERATIONS)) {
           if (outcome === 'no store') assert.ok(!operation.initial && at < created, place);
         }
       }
-      assert.ok(counts.refused > 0);
+      // A start finishes an interrupted move by itself.
+      assert.equal(counts.refused > 0, name !== 'change-store');
       t.diagnostic(`${images.length} writes: ${JSON.stringify(counts)}`);
     });
   }

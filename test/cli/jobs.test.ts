@@ -145,7 +145,7 @@ test('[JOB-44] a caller who may read no queue gets an error, even if it may add 
   const { access } = closed.registry;
   await access.addUser('root', { password: 'a long password', roles: ['root'] });
   await access.addRole('guests');
-  await access.close({ guestRoles: ['guests'] });
+  await access.enableAuth({ guestRoles: ['guests'] });
   const expectErrors = async (): Promise<void> => {
     for (const words of [['jobs'], ['jobs', 'list'], ['jobs', 'show', id]]) {
       const { code, stdout, stderr } = await runCli([...words, '--endpoints', closed.address]);

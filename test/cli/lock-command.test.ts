@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { separateCommand } from '../../src/cli/command-words.ts';
-import { statOf } from '../../src/cli/locked-processes.ts';
+import { statOf } from '../../src/cli/locks/locked-processes.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { until } from '../support/until.ts';
 import { oneNode } from './one-node.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { statOf } from '../../src/cli/locked-processes.ts';
+import { statOf } from '../../src/cli/locks/locked-processes.ts';
 import { until } from '../support/until.ts';
 import { oneNode } from './one-node.ts';
 
@@ -35,6 +35,22 @@ test('[CLI-51] lock --limit sets the number of permits, which may differ', async
   await rejected(2, /--permits needs --limit/, 'lock', 'k', '--permits', '2');
   await rejected(2, /--shared and --limit/, 'lock', 'k', '--shared', '--limit', '2');
   await rejected(2, /permits must be from 1/, 'lock', 'k', '--limit', '2', '--permits', '3');
+});
+
+test("[CLI-52] a holder's time begins when it gets the lock", async () => {
+  const { session, token } = JSON.parse(await ok('lock', 'age/a', '--ttl', '5m', '-w', 'json'));
+  const waiter = start('lock', 'age/a', '--ttl', '5m');
+  const listed = async () => JSON.parse(await ok('locks', 'age/a', '-w', 'json'))[0].queue;
+  await until('it has waited', async () => (await listed())[1]?.ageMs > 700, { everyMs: 100 });
+  const freedAt = Date.now();
+  await ok('unlock', 'age/a', '--session', `${session}`, '--token', `${token}`);
+  await waiter.result;
+  const [{ ageMs, heldMs }] = await listed();
+  assert.ok(ageMs > 700 && Number.isInteger(heldMs));
+  const shown = [await ok('locks', 'age/a'), await ok('locks', 'age/a', '-w', 'table')];
+  for (const ms of [heldMs, ...shown.map((text) => Number(/\s([\d.]+) s/.exec(text)![1]) * 1000)]) {
+    assert.ok(ms <= Date.now() - freedAt + 200, `${ms} ms`);
+  }
 });
 
 test('[CLI-52] locks prints held locks as lines, a table, or JSON', async () => {

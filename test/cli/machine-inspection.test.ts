@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { machineNote } from '../../src/cli/machine-notes.ts';
+import { machineNote } from '../../src/cli/machines/machine-notes.ts';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import {
   defineStateMachine,
@@ -205,7 +205,7 @@ test('[SM-223] the state takes `operate` beside the permission to read a machine
     await access.addUser(user, { roles });
     writeFileSync(join(directory, user), (await access.createToken(user)).token);
   }
-  await access.close();
+  await access.enableAuth();
   const commands = [
     ['show'],
     ['show', 'all'],

@@ -36,7 +36,7 @@ test('[SM-225] `serve` runs the machines of a file, and `recover` reads their st
   const settings = { id: 'a', listen, data, store: 'file', machines: file };
   const config = written('node.json', JSON.stringify(settings));
   const serve = async (
-    use: (printed: (text: RegExp) => Promise<void>) => Promise<void>,
+    use: (printed: (text: RegExp) => Promise<unknown>) => Promise<void>,
   ): Promise<void> => {
     const node = startCli(['serve', '--config', config]);
     t.after(() => node.kill('SIGKILL'));

@@ -1,5 +1,8 @@
 /** A node joins with a token from the command line; a client's certificate cannot create one. */
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../support/ports.ts';
@@ -7,6 +10,7 @@ import { runCli, startCli, type RunningCli } from './run-cli.ts';
 
 /** The tests run with the tree's root as working directory. */
 const FIXTURES = 'test/transport/fixtures/members';
+const data = mkdtempSync(join(tmpdir(), 'holdfast-token-'));
 const nodes: RunningCli[] = [];
 let at: string[] = [];
 
@@ -17,7 +21,8 @@ function tls(name: string): string[] {
 }
 
 function serve(id: string, listen: string, ...more: readonly string[]): RunningCli {
-  const node = startCli(['serve', '--id', id, '--listen', listen, '--store', 'memory', ...more]);
+  const store = id === 'a' ? ['--data', data] : ['--store', 'memory'];
+  const node = startCli(['serve', '--id', id, '--listen', listen, ...store, ...more]);
   nodes.push(node);
   return node;
 }
@@ -25,11 +30,17 @@ function serve(id: string, listen: string, ...more: readonly string[]): RunningC
 before(async () => {
   at = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   await serve('a', at[0]!, ...tls('a')).printed(/a serves/);
+  // A node that would begin alone adds no member.
+  const alone = nodes.pop()!;
+  alone.kill('SIGKILL');
+  await alone.result;
+  await serve('a', at[0]!, '--join', ...tls('a')).printed(/a serves/);
 });
 
 after(async () => {
   for (const node of nodes) node.kill('SIGKILL');
   await Promise.all(nodes.map((node) => node.result));
+  rmSync(data, { recursive: true });
 });
 
 async function ok(...args: readonly string[]): Promise<string> {

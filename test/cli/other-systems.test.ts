@@ -9,9 +9,9 @@ import { syncBuiltinESMExports } from 'node:module';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { signalAll } from '../../src/cli/locked-processes.ts';
-import { isMovable, mayWriteBeside } from '../../src/cli/recover-in-place.ts';
-import { familyOf, parseProcesses } from '../../src/cli/windows-processes.ts';
+import { signalAll } from '../../src/cli/locks/locked-processes.ts';
+import { isMovable, mayWriteBeside } from '../../src/cli/recovery/recover-in-place.ts';
+import { familyOf, parseProcesses } from '../../src/cli/locks/windows-processes.ts';
 import { FileLogStore } from '../../src/index.ts';
 
 /** Call it after the modules of Node.js have their mocks. */

@@ -57,7 +57,7 @@ test('[SRV-84] with access closed, users see their own quotas and operators all'
   await ok('put', 'orders/1', 'x');
   await ok('quota', 'set', 'billing/', '--keys', '2');
   await ok('quota', 'set', 'orders/', '--keys', '1');
-  await ok('access', 'close', ...ops);
+  await ok('auth', 'enable', ...ops);
 
   const named = async (...args: string[]): Promise<string[]> => [
     ...((await ok(...args)).match(/billing\/|orders\/|all keys/g) ?? []),

@@ -36,14 +36,19 @@ class Replicas implements AsyncDisposable {
   /** @param store by default the one that belongs to the address */
   start(address: string, flags: readonly string[] = [], store = address.split(':')[1]!) {
     const own = ['--listen', address, '--store', 'file', '--data', join(this.#folder, store)];
-    const common = ['--discover', this.addresses.join(','), '--create', 'true', ...this.#flags];
+    const common = ['--discover', this.addresses.join(','), ...this.#flags];
     const replica = startCli(['serve', ...own, ...common, ...flags]);
     this.running.set(address, replica);
     return replica;
   }
 
   async startAll(flags: readonly string[] = []): Promise<void> {
-    await Promise.all(this.addresses.map((one) => this.start(one, flags).printed(READY)));
+    const ready = this.addresses.map((one) => this.start(one, flags).printed(READY));
+    await Promise.all([...ready, this.init()]);
+  }
+
+  async init(): Promise<void> {
+    await this.until(/leads the new cluster/, 'init');
   }
 
   async kill(addresses: readonly string[]): Promise<void> {
@@ -142,7 +147,7 @@ async function keepsAccessClosed(): Promise<void> {
     '--role',
     'root',
   );
-  await replicas.until(/^OK/, 'access', 'close');
+  await replicas.until(/^OK/, 'auth', 'enable');
   const old = await replicas.clusterId();
   await replicas.kill(lost);
 
@@ -200,11 +205,12 @@ async function recoversFromSpare(): Promise<void> {
 async function keepsTheRegistryOfAThread(): Promise<void> {
   await using replicas = new Replicas(await freeAddresses(3));
   const [listen, ...lost] = replicas.addresses;
-  const options = JSON.stringify({ discover: replicas.addresses, listen, create: true });
+  const options = JSON.stringify({ discover: replicas.addresses, listen });
   const code = `import('${import.meta.resolve('holdfast')}').then((all) =>
     all.Holdfast.serveThread({ ...${options}, store: new all.MemoryLogStore() }))`;
   for (const address of lost) replicas.start(address);
-  const node = await Holdfast.start({ thread: new Worker(code, { eval: true }), log: () => {} });
+  const thread = new Worker(code, { eval: true });
+  const [node] = await Promise.all([Holdfast.start({ thread, log: () => {} }), replicas.init()]);
   try {
     await replicas.withRole('voter', 3);
     await node.registry.put('k', 'kept', { timeout: '60s' });

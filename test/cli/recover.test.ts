@@ -15,7 +15,7 @@ import {
 } from '../../src/index.ts';
 import { encodeMembership, initialMembership } from '../../src/raft/index.ts';
 import { whileLocked } from '../../src/log-store/lock/data-lock.ts';
-import { restoreAndReplace } from '../../src/cli/restore-directory.ts';
+import { restoreAndReplace } from '../../src/cli/recovery/restore-directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';
 
@@ -99,6 +99,39 @@ test('[CLI-130] without --cluster, the new cluster takes the name from its node'
   await node.result;
   const misnamed = await start('b', '--cluster', 'staging');
   assert.match((await misnamed.result).stderr, /configuration-mismatch.*'staging'/);
+});
+
+test('[SECRET-1520] a recovered directory does not start without its secret', async () => {
+  const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const data = ['--data', join(directory, 'protected')];
+  const serve = ['serve', '--id', 'a', '--listen', listen, ...data];
+  const secretFile = join(directory, 'secret.txt');
+  await writeFile(secretFile, 'a secret that has at least 32 characters');
+  const serveOnce = async (): Promise<void> => {
+    const node = startCli([...serve, '--secret-file', secretFile]);
+    await node.printed(/ serves/).finally(() => node.kill('SIGTERM'));
+    await node.result;
+  };
+  await serveOnce();
+  const cluster = /--abandon (\S+)$/m.exec((await runCli(['recover', ...data])).stdout)![1]!;
+  assert.equal((await runCli(['recover', ...data, '--abandon', cluster])).code, 0);
+  assert.match((await runCli(serve)).stderr, /has run with a secret/);
+  await serveOnce();
+});
+
+test('[SECRET-1520] dev does not serve a store that has run with a secret', async () => {
+  const [port] = await freePorts(1);
+  const data = join(directory, 'not-for-dev');
+  const serve = ['serve', '--id', 'a', '--listen', `127.0.0.1:${port}`, '--data', join(data, 'a')];
+  const secretFile = join(directory, 'dev-secret.txt');
+  await writeFile(secretFile, 'a secret that has at least 32 characters');
+  const node = startCli([...serve, '--secret-file', secretFile]);
+  await node.printed(/ serves/).finally(() => node.kill('SIGTERM'));
+  await node.result;
+  const dev = await runCli(['dev', '--nodes', '1', '--data', data, '--port', String(port)]);
+  assert.equal(dev.code, 1);
+  assert.match(dev.stderr, /has run with a secret or TLS.*holdfast serve/);
+  assert.match((await runCli(serve)).stderr, /has run with a secret/);
 });
 
 test('[CLI-130] a directory behind a symbolic link is recovered where it is', async () => {
@@ -225,7 +258,7 @@ test('[CLI-130] recover says what to do with the store of an embedded node', asy
   const unknown = await runCli(['recover', '--data', own]);
   assert.match(
     unknown.stderr,
-    /is not a data directory of `holdfast serve`: .* by calling `backupStore` in/,
+    /is not a data directory: .* For a store object, call `backupStore` in its program/,
   );
   const lacking = await runCli(['recover', '--data', join(directory, 'like-serve')]);
   assert.match(

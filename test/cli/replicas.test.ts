@@ -139,7 +139,7 @@ cases.set('[REPLICA-54] a spare shows a guest nothing of a closed cluster', asyn
   const nodes = await service.startMany(3, (i) => ({ http: { listen: ports[i]!, tls: false } }));
   await until('a spare', () => service.withRole('spare').length === 1);
   await nodes[0]!.registry.access.addUser('ops', { roles: ['root'], password: 'o' });
-  await nodes[0]!.registry.access.close();
+  await nodes[0]!.registry.access.enableAuth();
   const portOf = (role: string) => ports[nodes.indexOf(service.withRole(role)[0]!)]!;
   for (const path of ['/ui/cluster', '/ui/pulse', '/ui/keys']) {
     assert.match(await fetched(portOf('voter'), path), /^401/);
@@ -153,18 +153,11 @@ cases.set(
     const discover = ['--discover', (await freeAddresses(2)).join(',')];
     const tls = ['--tls-ca', pemFile('ca'), '--tls-cert', pemFile('a'), '--tls-key', pemFile('a')];
     const common = [...discover, ...tls, '--tls-server-name', 'a'];
-    const serve = [
-      'serve',
-      ...common,
-      '--create',
-      'true',
-      '--store',
-      'memory',
-      '--hand-over',
-      '10m',
-    ];
+    const serve = ['serve', ...common, '--voters', '1', '--store', 'memory', '--hand-over', '10m'];
     const replicas = [startCli(serve), startCli(serve)] as const;
     try {
+      await Promise.race(replicas.map((one) => one.printed(/holdfast init/)));
+      await printed('init', ...common);
       await Promise.all(replicas.map((one) => one.printed(/ serves 127\.0\.0\.1:\d+ from memory/)));
       await printed('put', 'k', 'kept', ...common);
       const wrongName = await runCli(['get', 'k', ...common, '--tls-server-name', 'other']);
@@ -183,27 +176,17 @@ cases.set(
 );
 
 cases.set(
-  '[REPLICA-51] [REPLICA-52] a replica that waits says why, and stops at a signal',
+  '[REPLICA-51] [REPLICA-52] [DURABLE-6] a replica that waits says why, and stops at a signal',
   async () => {
     const [address = ''] = await freeAddresses(1);
-    const replica = startCli([
-      'serve',
-      '--discover',
-      address,
-      '--create',
-      'false',
-      '--store',
-      'memory',
-    ]);
+    const replica = startCli(['serve', '--discover', address, '--store', 'memory']);
+    const advice = `run \`holdfast init --discover ${address} --cluster holdfast\``;
     try {
-      await replica.printed(/not ready after/);
+      await replica.printed(RegExp(`this replica waits: .*${advice}`));
       const status = await runCli(['status', '--discover', address]);
       assert.match(status.stdout, / no +no cluster was found/);
-      assert.match(
-        status.stderr,
-        /`create` does not allow a new one: for a first .* near future\. If .*replicas\.md$/m,
-      );
-      assert.match(await fetched(address, '/readyz'), /^503 .*`create`/);
+      assert.match(status.stderr, RegExp(`first deploy, ${advice}\\. If .*replicas\\.md$`, 'm'));
+      assert.match(await fetched(address, '/readyz'), RegExp(`^503 .*${advice}`));
       replica.kill('SIGTERM');
       assert.equal((await replica.result).code, 0);
     } finally {

@@ -13,8 +13,8 @@ export interface CliResult {
 export interface RunningCli {
   readonly result: Promise<CliResult>;
   readonly kill: (signal: NodeJS.Signals) => void;
-  /** Resolves when stdout or stderr matches; rejects if the process ends before. */
-  readonly printed: (pattern: RegExp) => Promise<void>;
+  /** Resolves to the match once stdout or stderr matches; rejects if the process ends before. */
+  readonly printed: (pattern: RegExp) => Promise<RegExpExecArray>;
 }
 
 /**
@@ -47,12 +47,13 @@ export function startCli(
   const result = new Promise<CliResult>((resolve) => {
     child.once('close', (code) => resolve({ code, stdout, stderr }));
   });
-  const printed = (pattern: RegExp): Promise<void> =>
+  const printed = (pattern: RegExp): Promise<RegExpExecArray> =>
     new Promise((resolve, reject) => {
       const look = (): void => {
-        if (!pattern.test(stdout + stderr)) return;
+        const match = pattern.exec(stdout + stderr);
+        if (match === null) return;
         listeners.delete(look);
-        resolve();
+        resolve(match);
       };
       listeners.add(look);
       look();

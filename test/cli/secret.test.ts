@@ -1,12 +1,12 @@
 /** `serve` and the other commands with a secret. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { get as getWithTls } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text as bodyOf } from 'node:stream/consumers';
-import { after, before, test } from 'node:test';
+import { after, before, test, type TestContext } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { Holdfast } from '../../src/index.ts';
 import { freeAddresses, freePorts } from '../support/ports.ts';
@@ -18,6 +18,7 @@ const folder = mkdtempSync(join(tmpdir(), 'holdfast-'));
 const file = join(folder, 'secret');
 const NODE = ['--id', 'a', '--store', 'memory'];
 let at: string[] = [];
+let httpAddress = '';
 let node: RunningCli;
 
 function startWith(variables: Record<string, string>, ...args: string[]): RunningCli {
@@ -37,8 +38,9 @@ async function holdfast(...args: string[]): Promise<string> {
 before(async () => {
   writeFileSync(file, `${SECRET}\r\n`);
   const [listen = '', http = ''] = await freeAddresses(2);
+  httpAddress = http;
   at = ['--endpoints', listen, '--timeout', '20s'];
-  const flags = [...NODE, '--listen', listen, '--http', http, '--verbose'];
+  const flags = [...NODE, '--listen', listen, '--http', http, '--verbose', '--insecure'];
   node = startWith({ HOLDFAST_SECRET: SECRET }, 'serve', ...flags);
   await node.printed(/a serves/);
   await holdfast('put', 'k', 'private');
@@ -68,7 +70,7 @@ const config = (variables: Record<string, string>, ...flags: string[]) =>
 
 test('[SECRET-8] [SECRET-10] `config --check` reads the secret and the waiver', async () => {
   const cases: [Record<string, string>, string[], number, RegExp][] = [
-    [{}, [], 0, /^warning: .*beyond loopback/],
+    [{}, [], 2, /beyond loopback/],
     [{}, ['--insecure'], 0, /^$/],
     [{ HOLDFAST_INSECURE: 'false' }, [], 2, /beyond loopback/],
     [{ HOLDFAST_SECRET: SECRET }, [], 0, /^$/],
@@ -83,6 +85,29 @@ test('[SECRET-8] [SECRET-10] `config --check` reads the secret and the waiver', 
     assert.match(stderr, text);
     assert.equal(code, expected);
   }
+});
+
+test('[SECRET-8] `serve` refuses an open port, and creates nothing', async () => {
+  const data = join(folder, 'refused');
+  const [port] = await freePorts(1);
+  // A node takes this host for a name, and the system for 127.0.0.1.
+  const flags = ['--id', 'a', '--listen', `127.1:${port}`, '--data', data];
+  const { code, stderr } = await startWith({}, 'serve', ...flags).result;
+  assert.match(stderr, /beyond loopback.*HOLDFAST_SECRET/);
+  assert.deepEqual([code, existsSync(data)], [2, false]);
+});
+
+test('[SECRET-1400] `metrics-token` prints the token of the first secret', async () => {
+  const { stdout } = await startWith({ HOLDFAST_SECRET: `${SECRET},${OTHER}` }, 'metrics-token')
+    .result;
+  const token = stdout.trim();
+  assert.deepEqual(JSON.parse(await holdfast('metrics-token', '-w', 'json')), { token });
+  const headers = { authorization: `Bearer ${token}` };
+  const response = await fetch(`http://${httpAddress}/metrics`, { headers });
+  assert.match(await response.text(), /^holdfast_/m);
+  const { code, stderr } = await startWith({}, 'metrics-token').result;
+  assert.match(stderr, /needs HOLDFAST_SECRET or --secret-file/);
+  assert.equal(code, 2);
 });
 
 test('[SECRET-7] no settings, log or debug bundle show the secret', async () => {
@@ -106,24 +131,43 @@ test('[SECRET-11] with authentication enabled, the secret still has all permissi
   assert.match((await read({}, ...login, '--timeout', '2s')).stderr, /no secret/);
 });
 
-test('[SECRET-9] `page` serves the live page to this machine, and to no other site', async (t) => {
+/** Runs `holdfast page` until the test ends, and returns the address that it prints. */
+async function openPage(t: TestContext, ...flags: string[]): Promise<string> {
   const [port] = await freePorts(1);
-  const page = startCli(['page', '--port', `${port}`, '--secret-file', file, ...at]);
+  const page = startCli(['page', '--port', `${port}`, '--secret-file', file, ...flags]);
   t.after(() => page.kill('SIGKILL'));
-  const url = `http://127.0.0.1:${port}`;
-  await page.printed(RegExp(url));
+  return (await page.printed(/^(http:\S+)\n/))[1]!;
+}
+
+test('[SECRET-1402] `page` serves only the address that it has printed', async (t) => {
+  const [url, other] = await Promise.all([openPage(t, ...at), openPage(t, ...at)]);
+  const { origin, pathname } = new URL(url);
+  assert.match(pathname, /^\/[\da-f]{48}\/$/);
+  for (const prefix of ['/', new URL(other).pathname, `${pathname.slice(0, -2)}/`]) {
+    for (const route of ['', 'ui/key?key=k', 'metrics']) {
+      const response = await fetch(origin + prefix + route);
+      assert.match(await response.text(), /lacks the page's token/);
+      assert.equal(response.status, 403);
+    }
+  }
+  assert.match(await (await fetch(`${url}metrics`)).text(), /^holdfast_/m);
+});
+
+test('[SECRET-9] `page` serves the live page to this machine, and to no other site', async (t) => {
+  const url = await openPage(t, ...at);
+  const { origin, port } = new URL(url);
   assert.match(await (await fetch(url)).text(), /<html/);
-  assert.match(await (await fetch(`${url}/ui/key?key=k`)).text(), /private/);
-  const put = await fetch(`${url}/ui/key`, {
+  assert.match(await (await fetch(`${url}ui/key?key=k`)).text(), /private/);
+  const put = await fetch(`${url}ui/key`, {
     method: 'PUT',
-    headers: { origin: url, 'content-type': 'application/json' },
+    headers: { origin, 'content-type': 'application/json' },
     body: JSON.stringify({ key: 'edited', value: 'yes', modRevision: 0 }),
   });
   assert.equal(put.status, 200, await put.text());
   assert.equal(await holdfast('get', 'edited'), 'yes\n');
   const statusWith = (headers: Record<string, string>) =>
     new Promise((resolve) => {
-      get(`${url}/ui/keys`, { headers }, (response) => resolve(response.resume().statusCode));
+      get(`${url}ui/keys`, { headers }, (response) => resolve(response.resume().statusCode));
     });
   assert.equal(await statusWith({ host: `other.example:${port}` }), 421);
   assert.equal(await statusWith({ origin: 'http://other.example' }), 403);
@@ -142,20 +186,9 @@ test('[SECRET-9] a service with a secret serves its page only to `page`', async 
     await service.start();
     await service.registry.put('k', 'private');
     const { address } = service.status().node!;
-    const [port] = await freePorts(1);
-    const page = startCli([
-      'page',
-      '--port',
-      `${port}`,
-      '--secret-file',
-      file,
-      '--endpoints',
-      address,
-    ]);
-    t.after(() => page.kill('SIGKILL'));
-    await page.printed(/http:/);
-    const response = await fetch(`http://127.0.0.1:${port}/ui/key?key=k`);
-    assert.equal((await response.text()).includes('private'), http === undefined);
+    const response = await fetch(`${await openPage(t, '--endpoints', address)}ui/key?key=k`);
+    const body = await response.text();
+    assert.equal(body.includes('private'), http === undefined, body);
     const url = `${address}/ui/key?key=k`;
     const plain = await fetch(`http://${url}`).then((one) => one.text(), String);
     const anonymous = await new Promise<string>((resolve) => {

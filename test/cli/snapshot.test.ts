@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { LevelLogStore } from '../../adapters/level/index.ts';
 import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
-import { createStore } from '../../src/cli/store-choice.ts';
+import { storeKindsIn } from '../../src/cli/store-choice.ts';
 import { FileLogStore, Holdfast, restoreBackup } from '../../src/index.ts';
 import { database, sealed } from '../etcd/support/bolt.ts';
 import { freePorts } from '../support/ports.ts';
@@ -165,14 +165,15 @@ for (const [kind, Store] of Object.entries(STORES)) {
   });
 }
 
-test('[CLI-571] serve bootstraps no cluster inside the store of an embedded node', async () => {
+test('[CLI-571] serve opens the store of an embedded node, and makes none inside it', async () => {
   const path = join(directory, 'of-a-program');
-  const peers = { a: '127.0.0.1:7400' };
-  await restoreBackup({ file: saved, store: new FileLogStore({ path }), id: 'a', peers });
-  await assert.rejects(createStore('sqlite', path), {
-    code: 'data-directory',
-    message: /is the store of an embedded node: move it/,
-  });
+  const peers = { a: `127.0.0.1:${(await freePorts(1))[0]}` };
+  const store = new FileLogStore({ path });
+  await restoreBackup({ file: saved, store, id: 'a', peers, clusterName: 'holdfast' });
+  const served = startCli(['serve', '--id', 'a', '--listen', peers.a, '--data', path]);
+  await served.printed(/ serves .* from file/).finally(() => served.kill('SIGTERM'));
+  await served.result;
+  assert.deepEqual(storeKindsIn(path), []);
 });
 
 test('[CLI-124] nodes restored into both stores serve the backup as one new cluster', async () => {

@@ -67,16 +67,3 @@ test('V8 knows every option that serve sets', () => {
   // V8 only prints a line about an option that it does not know.
   assert.deepEqual([status, stderr], [0, '']);
 });
-
-const skip = Number.parseInt(process.versions.node, 10) > 24 && 'V8 has no option for this';
-
-test('in serve, short-lived buffers cause no major garbage collection', { skip }, () => {
-  const code = `import { GCProfiler } from 'node:v8';
-const profiler = new GCProfiler();
-profiler.start();
-for (let i = 0; i < 1024; i++) new Uint8Array(256 * 1024);
-console.log([...new Set(profiler.stop().statistics.map(({ gcType }) => gcType))].join());`;
-  // On a busy machine, the thread that frees buffers would fall behind.
-  const { stdout } = runTuned(code, ['--no-concurrent-array-buffer-sweeping']);
-  assert.equal(stdout, 'Scavenge\n');
-});

@@ -26,7 +26,7 @@ async function waitFor(
   }));
   const indexes = { term: 1, commitIndex: 1, appliedIndex: 1, snapshotIndex: 0, lastIndex: 1 };
   const names = { store: 'file', storeId: '', clusterName: 'c', clusterId: 'c', unhealthy: '' };
-  const level = { level: 4, release: '0.4.0', newestLevel: 4, waitsFor: '' };
+  const level = { level: 7, release: '0.8.0', newestLevel: 7, waitsFor: '' };
   const common = { ...indexes, ...names, level, revision: 1, role: 'follower', leaderAddress: '' };
   for (const [at, { id, address }] of members.entries()) {
     let count = 0;

@@ -64,6 +64,11 @@ then put k n`;
   assert.equal(await ok('get', 'k'), 'n\n');
 });
 
+test('[API-1034] txn compares a value with a number as a number', async () => {
+  await ok('put', 'balance', '9');
+  assert.match(await ok('txn', 'if value balance < 40', 'then get balance'), /^then ran/);
+});
+
 test('[CLI-41] an invalid statement is named, and nothing is changed', async () => {
   const rows: readonly (readonly [string, RegExp])[] = [
     ['when k', /'when k': a statement begins with if, then or else/],

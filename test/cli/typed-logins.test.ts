@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { readAdmin } from '../../src/cli/admin-file.ts';
-import { secretIn } from '../../src/cli/secret-text.ts';
+import { readAdmin } from '../../src/cli/logins/admin-file.ts';
+import { secretIn } from '../../src/cli/logins/secret-text.ts';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { runCli, startCli, type CliResult } from './run-cli.ts';
 
@@ -48,9 +48,10 @@ test('[CLI-770] a secret is the same in every encoding and with every line end',
   for (const end of ['', '\n', '\r\n', '\r', '\r\n\r\n']) {
     const utf16 = Buffer.from(MARK + PASSWORD + end, 'utf16le');
     const utf8 = ['', MARK, MARK + MARK].map((mark) => mark + PASSWORD + end);
-    for (const saved of [...utf8, utf16, utf16.subarray(2), Buffer.from(utf16).swap16()]) {
+    for (const saved of [...utf8, utf16, Buffer.from(utf16).swap16()]) {
       assert.equal((await secretIn(file(saved), 'password')).text, PASSWORD);
     }
+    await assert.rejects(secretIn(file(utf16.subarray(2)), 'password'), /save it as UTF-8/);
     const admin = await readAdmin(file(`${MARK}ops\r\n${PASSWORD}${end}`));
     assert.deepEqual(admin, { name: 'ops', password: PASSWORD });
   }
@@ -60,6 +61,12 @@ test('[CLI-770] what PowerShell pipes is the password that people type', async (
   const added = await piped(Buffer.from(`${MARK}${PASSWORD}\r\n`, 'utf16le'), 'user', 'add', 'ada');
   assert.deepEqual(added, { code: 0, stdout: 'OK\n', stderr: '' });
   assert.match((await whoami('ada', PASSWORD)).stdout, /^ada, /);
+});
+
+test('[CLI-770] piped UTF-16 without a byte order mark is no new password', async () => {
+  const added = await piped(Buffer.from(`${PASSWORD}\r\n`, 'utf16le'), 'user', 'add', 'eve');
+  assert.equal(added.code, 2);
+  assert.match(added.stderr, /the password in standard input has zero bytes: use UTF-8/);
 });
 
 test('[CLI-770] a password in a code page is rejected with its cause', async () => {
@@ -76,7 +83,10 @@ test('[CLI-770] a password in a code page is rejected with its cause', async () 
 test('[CLI-770] a password that was stored as misread goes on working', async () => {
   await node.registry.access.addUser('marked', { password: MARK + PASSWORD });
   await node.registry.access.addUser('lossy', { password: WINDOWS.toString().trim() });
+  const unmarked = Buffer.from(PASSWORD, 'utf16le');
+  await node.registry.access.addUser('wide', { password: unmarked.toString() });
   const logins = [
+    await piped(unmarked, 'whoami', '--user', 'wide'),
     await piped(`${MARK}${PASSWORD}\r\n`, 'whoami', '--user', 'marked'),
     await whoami('lossy', WINDOWS),
   ];
@@ -108,7 +118,7 @@ test('[API-770] [API-771] HTTP takes a name in both forms, and Basic in Latin-1'
   const { access } = node.registry;
   await access.addUser('jürgen', { password: PASSWORD, roles: ['root'] });
   await access.grantRole('lossy', 'root');
-  await access.close();
+  await access.enableAuth();
   const status = async (login: string, encoding: BufferEncoding): Promise<number> => {
     const headers = { authorization: `Basic ${Buffer.from(login, encoding).toString('base64')}` };
     const response = await fetch(`http://${node.address}/ui/key?key=a%20leader`, { headers });

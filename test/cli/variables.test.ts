@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { checkConfig } from '../../src/cli/config/load.ts';
 import { fromEnvironment } from '../../src/cli/config/sources.ts';
 import { startOptions } from '../../src/cli/config/start-options.ts';
-import { withVariables } from '../../src/embed/service/variables.ts';
+import { withVariables } from '../../src/embed/setup/variables.ts';
 import { knownVariables } from '../../src/settings/service-variables.ts';
 import { SETTING_NAMES } from '../../src/settings/setting-tables.ts';
 
@@ -13,7 +13,6 @@ type Variables = Record<string, string>;
 
 const REPLICA = {
   HOLDFAST_DISCOVER: 'dns:shop:7400',
-  HOLDFAST_CREATE: 'true',
   HOLDFAST_DATA: 'data',
 };
 const SWITCH = { on: true, FALSE: false };
@@ -22,14 +21,12 @@ const SHARED: Record<string, [string, Record<string, unknown>]> = {
   LISTEN: ['listen', { '[::]:7400': '[::]:7400' }],
   ADVERTISE: ['advertise', { 'a:7400': 'a:7400' }],
   DISCOVER: ['discover', { 'a:1, b:1': ['a:1', 'b:1'], 'srv:shop': 'srv:shop' }],
-  CREATE: ['create', { ...SWITCH, '2030-01-31': new Date('2030-01-31') }],
   VOTERS: ['voters', { 5: 5 }],
   ZONE: ['zone', { one: 'one' }],
   HAND_OVER: ['handOver', { 0: 0, '5s': '5s' }],
-  EPHEMERAL: ['ephemeral', SWITCH],
-  MANUAL_RECOVERY: ['manualRecovery', SWITCH],
   HOLD_LEVEL: ['holdLevel', SWITCH],
   INSECURE: ['insecure', SWITCH],
+  PUBLIC_METRICS: ['publicMetrics', SWITCH],
   RESTORE: ['restore', { '"a b.hfb"': 'a b.hfb' }],
   BACKUPS: ['backups', { 's3://bucket/shop': 's3://bucket/shop' }],
   BACKUP_INTERVAL: ['backupInterval', { '5m': '5m' }],
@@ -37,6 +34,7 @@ const SHARED: Record<string, [string, Record<string, unknown>]> = {
   STORE: ['store', { sqlite: 'sqlite', level: 'level', file: 'file' }],
   DATA: ['data', { '~/shop': `${homedir()}/shop` }],
   SKIP_ENTRY: ['skipEntries', { '1-0-9f3a61c4, 2-0-9f3a61c4': ['1-0-9f3a61c4', '2-0-9f3a61c4'] }],
+  AUDIT: ['audit', { '~/audit': `${homedir()}/audit`, '-': '-' }],
   LOG_LEVEL: ['logLevel', { error: 'error' }],
   HTTP: [
     'http',
@@ -47,8 +45,8 @@ const SHARED: Record<string, [string, Record<string, unknown>]> = {
     },
   ],
 };
-/** These choose the mode or the secret, and have tests of their own. */
-const SPECIAL = new Set(['ENDPOINTS', 'SECRET', 'SECRET_FILE']);
+/** These choose the mode, the secret, the thread or memory, and have tests of their own. */
+const SPECIAL = new Set(['ENDPOINTS', 'SECRET', 'SECRET_FILE', 'THREAD', 'MAY_LOSE_DATA']);
 
 function ofServe(variables: Variables): Record<string, unknown> {
   const { values } = checkConfig([fromEnvironment(variables, SETTING_NAMES, assert.fail)]);
@@ -74,7 +72,7 @@ test('[SERVICE-20] a variable gives serve and a service the same option', () => 
 test('[SERVICE-20] any other has no effect, and is named unless commands read it', () => {
   for (const [variable, { readBy }] of knownVariables()) {
     const name = variable.replace('HOLDFAST_', '');
-    if (name in SHARED || SPECIAL.has(name)) continue;
+    if (name in SHARED || SPECIAL.has(name) || name.startsWith('TLS_')) continue;
     const { options, warnings } = ofService({ ...REPLICA, [variable]: 'not valid' });
     assert.deepEqual(options, ofService(REPLICA).options, variable);
     const named = warnings.map((text) => text.split(' ')[0]);
@@ -84,11 +82,7 @@ test('[SERVICE-20] any other has no effect, and is named unless commands read it
 
 test('[SERVICE-20] a warning names the right variable or option, and no value', () => {
   for (const [variable, remedy] of Object.entries({
-    HOLDFAST_BACKUP: /did you mean HOLDFAST_BACKUPS\?/,
-    HOLDFAST_ENDPOINT: /did you mean HOLDFAST_ENDPOINTS\?/,
-    HOLDFAST_SECRETS: /did you mean HOLDFAST_SECRET\?/,
-    HOLDFAST_DATA_DIR: /did you mean HOLDFAST_DATA\?/,
-    HOLDFAST_AUDIT: /the option `audit`/,
+    HOLDFAST_ETCD: /the option `etcd`/,
     HOLDFAST_MAX_STATE_BYTES: /the option `settings: \{ maxStateBytes \}`/,
     HOLDFAST_WHATEVER: /correct or unset it/,
   })) {
@@ -100,11 +94,36 @@ test('[SERVICE-20] a warning names the right variable or option, and no value', 
   assert.deepEqual(ofService(quiet).warnings, []);
 });
 
-test('[SERVICE-20] a typo is named also where it fails the start', () => {
-  const warnings: string[] = [];
-  const variables = { NODE_ENV: 'production', HOLDFAST_DISCOVERY: 'local' };
-  assert.throws(() => withVariables({}, variables, (text) => warnings.push(text)));
-  assert.match(warnings.join(), /did you mean HOLDFAST_DISCOVER\?/);
+test('[START-7] a misspelt variable fails the start, and its value is not shown', () => {
+  for (const [typo, meant] of Object.entries({
+    BACKUP: 'BACKUPS',
+    BACKUP_DIR: 'BACKUPS',
+    AUDIT_FILE: 'AUDIT',
+    ENDPOINT: 'ENDPOINTS',
+    SECRETS: 'SECRET',
+    DATA_DIR: 'DATA',
+    DISCOVERY: 'DISCOVER',
+  })) {
+    const variables = { NODE_ENV: 'production', [`HOLDFAST_${typo}`]: 'hunter2' };
+    const error = RegExp(`^(?!.*hunter2).*HOLDFAST_${typo}; did you mean HOLDFAST_${meant}\\?`);
+    assert.throws(() => withVariables({}, variables), error);
+  }
+});
+
+test('[SERVICE-1522] a service rejects a variable for TLS that no option replaces', () => {
+  const files = {
+    HOLDFAST_TLS_CA: 'ca.pem',
+    HOLDFAST_TLS_CERT: 'a.pem',
+    HOLDFAST_TLS_KEY: 'a.key',
+  };
+  const tls = { cert: 'cert', key: 'key' };
+  assert.throws(() => withVariables({}, { HOLDFAST_TLS_SERVER_NAME: 'a' }), /serverName: /);
+  for (const mode of [{}, REPLICA, { HOLDFAST_ENDPOINTS: 'a:1' }]) {
+    const variables = { ...mode, ...files };
+    assert.throws(() => withVariables({}, variables), /_CA, HOLDFAST_TLS_CERT, .*tls: \{ ca: /);
+    assert.throws(() => withVariables({ tls }, variables), /does not read HOLDFAST_TLS_CA: /);
+    assert.equal(withVariables({ tls: { ...tls, ca: 'ca' } }, variables).tls?.ca, 'ca');
+  }
 });
 
 test('[SERVICE-20] a wrong value fails only a process that uses it', () => {
@@ -116,10 +135,49 @@ test('[SERVICE-20] a wrong value fails only a process that uses it', () => {
   assert.deepEqual(ofService({ ...client, HOLDFAST_LISTEN: ':' }), ofService(client));
 });
 
-test('[SERVICE-20] an invalid store or skip token is ignored with a warning', () => {
+test('[SERVICE-20] an invalid store or skip token fails the start', () => {
   for (const variable of ['HOLDFAST_STORE', 'HOLDFAST_SKIP_ENTRY']) {
-    const { options, warnings } = ofService({ ...REPLICA, [variable]: 'none' });
-    assert.deepEqual(options, ofService(REPLICA).options);
-    assert.match(warnings.join(), new RegExp(`^${variable} has no effect: it must`));
+    assert.throws(() => ofService({ ...REPLICA, [variable]: 'none' }), {
+      code: 'invalid-argument',
+      message: new RegExp(`^${variable}: it must`),
+    });
   }
+});
+
+test('[SERVICE-20] a store that the process cannot use fails the start', () => {
+  const inMemory = { ...REPLICA, HOLDFAST_DATA: '' };
+  assert.deepEqual(
+    ofService({ ...inMemory, HOLDFAST_STORE: 'memory' }),
+    ofService({ ...inMemory, HOLDFAST_MAY_LOSE_DATA: 'true' }),
+  );
+  assert.throws(
+    () => ofService({ ...inMemory, HOLDFAST_STORE: 'sqlite' }),
+    /HOLDFAST_STORE=sqlite needs a data directory: set HOLDFAST_DATA/,
+  );
+  for (const onDisk of [REPLICA, { HOLDFAST_DISCOVER: 'local' }]) {
+    assert.throws(
+      () => ofService({ ...onDisk, HOLDFAST_STORE: 'memory' }),
+      /HOLDFAST_STORE=memory suits only a replica without HOLDFAST_DATA/,
+    );
+  }
+});
+
+test('[DURABLE-1] HOLDFAST_MAY_LOSE_DATA allows memory, and leaves a given disk in use', () => {
+  const allowed = { ...REPLICA, HOLDFAST_MAY_LOSE_DATA: 'true' };
+  assert.equal(ofServe({ ...allowed, HOLDFAST_DATA: '' })['store'], 'memory');
+  assert.deepEqual(ofServe(allowed)['store'], ofServe(REPLICA)['store']);
+  const { options, warnings } = ofService(allowed);
+  assert.deepEqual([options['mayLoseData'], options['data'], warnings], [true, 'data', []]);
+  assert.equal(withVariables({ mayLoseData: false }, allowed).mayLoseData, false);
+});
+
+function threadOf(HOLDFAST_THREAD: string, options = {}): boolean | undefined {
+  return withVariables(options, { HOLDFAST_THREAD }).thread;
+}
+
+test('[SERVICE-82] `thread` overrides its variable, whose invalid value fails the start', () => {
+  assert.deepEqual([threadOf('true'), threadOf('true', { thread: false })], [true, false]);
+  assert.throws(() => threadOf('4'), /HOLDFAST_THREAD: it must be true or false/);
+  assert.equal(threadOf('4', { thread: false }), false);
+  assert.equal(threadOf('4', { endpoints: ['127.0.0.1:1'] }), undefined);
 });

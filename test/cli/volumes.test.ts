@@ -7,7 +7,7 @@ import { basename, dirname, join, sep } from 'node:path';
 import { after, test } from 'node:test';
 import { LevelLogStore } from '../../adapters/level/index.ts';
 import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
-import { createStore } from '../../src/cli/store-choice.ts';
+import { storeIn } from '../../src/cli/store-choice.ts';
 import { FileLogStore, Holdfast, saveBackup, type LogStore } from '../../src/index.ts';
 import { freePorts } from '../support/ports.ts';
 import { runCli } from './run-cli.ts';
@@ -76,7 +76,7 @@ for (const kind of ['file', 'level', 'sqlite'] as const) {
   test(`[REPLICA-118] restore and recover fill a ${kind} store on a volume`, async () => {
     const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
     const start = async (data: string) => {
-      const store = await createStore(kind, data);
+      const store = await storeIn(kind, data);
       return await Holdfast.start({ id: 'a', peers: { a: listen }, store, log: () => {} });
     };
     /** Reads the key, and returns the cluster's id. */

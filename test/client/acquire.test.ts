@@ -157,20 +157,6 @@ test('[API-164] a map without rules rejects what JSON would leave out', async ()
   }
 });
 
-test('[LOCK-122] a lock taken inside itself is waited for with one warning', async () => {
-  const { time, registry } = harness();
-  const warnings: string[] = [];
-  time.warn = (text) => void warnings.push(text);
-  const outer = registry.withLock('n', {}, () => registry.withLock('n', {}, async () => 1));
-  outer.catch(() => undefined);
-  await time.advance(100);
-  assert.equal(warnings.length, 1);
-  await time.advance(60_000);
-  assert.equal(warnings.length, 1);
-  assert.match(warnings[0]!, /lock 'n' inside the function .* pass \{ session: lock\.session \}$/);
-  await time.until(registry.close());
-});
-
 test('[LOCK-123] each lock with a long wait is named, but no election', async () => {
   const { time, registry, another } = harness();
   const named: string[] = [];

@@ -27,7 +27,7 @@ const METADATA: BackupMetadata = {
   node: 'b',
   revision: 40,
   index: 77,
-  time: 41_000,
+  clusterTime: 41_000,
   savedAt: 1_700_000_000_000,
 };
 

@@ -4,32 +4,37 @@ import { test } from 'node:test';
 import { CallGate } from '../../src/client/calls/call-gate.ts';
 import { CallWindow, REQUEST_WINDOW, SESSION_WINDOW } from '../../src/client/calls/call-window.ts';
 import { overloadError } from '../../src/client/calls/rejections.ts';
-import { deadlineIn, type CallDeadline } from '../../src/client/time/call-deadline.ts';
+import {
+  fixedDeadline,
+  deadlineIn,
+  type CallDeadline,
+} from '../../src/client/time/call-deadline.ts';
 import { VirtualTime } from './support/virtual-time.ts';
+import { defaultDeadline } from './support/deadlines.ts';
 
 const STEP_MS = 100;
 
 function server(usualTimeoutMs = 5_000, isPatient = false) {
   const time = new VirtualTime();
   const gate = new CallGate(time, REQUEST_WINDOW, () => overloadError('timeout', 'call'));
-  const started: { at: number; deadline: CallDeadline }[] = [];
+  const started: { at: number; deadline: CallDeadline; sentAtMs: number | undefined }[] = [];
   const tally = { calls: 0, served: [] as number[], late: 0, rejected: 0 };
   const call = (count: number, timeoutMs = usualTimeoutMs) => {
     for (let i = 0; i < count; i++) {
-      const one = { at: tally.calls++, deadlineMs: time.now() + timeoutMs, signal: undefined };
-      const start = (deadline: CallDeadline) => started.push({ at: one.at, deadline });
-      if (gate.tryEnter()) start(one);
-      else gate.wait(one, isPatient).then(start, () => tally.rejected++);
+      const one = { at: tally.calls++, deadline: defaultDeadline(time, timeoutMs) };
+      const start = (sentAtMs?: number) => started.push({ ...one, sentAtMs });
+      if (gate.tryEnter()) start();
+      else gate.wait(one.deadline, isPatient).then(start, () => tally.rejected++);
     }
   };
   const run = async (forMs: number, callsPerMs: number, servedPerMs = 1) => {
     for (let ms = 0; ms < forMs; ms += STEP_MS) {
       await time.advance(STEP_MS);
       call(callsPerMs * STEP_MS);
-      for (const { at, deadline } of started.splice(0, servedPerMs * STEP_MS)) {
+      for (const { at, deadline, sentAtMs } of started.splice(0, servedPerMs * STEP_MS)) {
         if (time.now() > deadline.deadlineMs) tally.late++;
         else tally.served.push(at);
-        gate.leave({ ...deadline, timeoutMs: usualTimeoutMs });
+        gate.leave(deadline, sentAtMs);
       }
     }
   };
@@ -93,7 +98,7 @@ test('[LOAD-3] in an overload, a window can be shortened to the calls of 25 ms',
     for (let ms = 0; ms < forMs; ms += 0.5) {
       await time.advance(0.5);
       if (isShort) window.shorten();
-      window.ended(5_000, { deadlineMs: time.now() + 5_000, signal: undefined }, time.now());
+      window.ended(5_000, fixedDeadline(time, 5_000), time.now());
     }
     return window.size;
   };
@@ -131,10 +136,10 @@ test('[LOAD-1] calls that time out in flight are not replaced', async () => {
   const gate = new CallGate(time, REQUEST_WINDOW, () => overloadError('timeout', 'call'));
   let [sent, replacements] = [0, 0];
   while (gate.tryEnter()) sent++;
-  const patient = { deadlineMs: time.now() + 60_000, signal: undefined };
+  const patient = fixedDeadline(time, 60_000);
   for (let i = 0; i < 500; i++) void gate.wait(patient).then(() => replacements++);
   await time.advance(5_000);
-  while (sent-- > 0) gate.leave({ deadlineMs: time.now(), signal: undefined });
+  while (sent-- > 0) gate.leave(fixedDeadline(time, 0));
   await time.advance(1);
   assert.equal(replacements, REQUEST_WINDOW.min);
 });

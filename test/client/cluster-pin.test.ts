@@ -17,7 +17,7 @@ function restoredFrom(parent: string, bootstrappedAt: number): string {
 }
 
 function welcome(clusterId: string, clusterName = 'orders'): ClientWelcome {
-  return { nodeId: 'a', clusterName, clusterId, leaderAddress: 'a:1', clientProtocolVersion: 6 };
+  return { nodeId: 'a', clusterName, clusterId, leaderAddress: 'a:1' };
 }
 
 /** Whether a client that has used these clusters, and lost the last, accepts this one. */

@@ -115,6 +115,19 @@ test('[API-91] one-way and asynchronous schemas are rejected', () => {
   );
 });
 
+test('[API-91] a schema of zod 4 is rejected only if each round trip changes a value', () => {
+  // zod 4.0 treats every transform like this codec.
+  const twice = z.codec(z.number(), z.number(), { decode: (n) => n * 100, encode: (n) => n * 100 });
+  assert.match(rejection(() => codecs.schema(twice).encode(5)).message, /again on each read/);
+  let salt = 0;
+  const salted = z.codec(z.tuple([z.number(), z.string()]), z.string().trim(), {
+    decode: ([, text]) => text,
+    encode: (text): [number, string] => [++salt, text],
+  });
+  const codec = codecs.schema(salted);
+  for (const text of ['a', ' a ']) assert.equal(codec.decode(codec.encode(text)), 'a');
+});
+
 /** Only compiled, not run: checks which types of values a codec accepts. */
 type Takes<C, V> = C extends Codec<infer T> ? (V extends T ? true : false) : never;
 

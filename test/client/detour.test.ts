@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
 import { RetryingLink } from '../../src/client/link/retrying-link.ts';
 import { VirtualTime } from './support/virtual-time.ts';
+import { fixedDeadline } from '../../src/client/time/call-deadline.ts';
 
 /**
  * Each node serves from the given time on, and otherwise fails a request at its timeout. The own
@@ -43,7 +44,7 @@ function program(servesFromMs: Record<string, number>, { code = 'no-quorum', hea
   const write = async () => {
     const request = { type: 'propose', command: new Uint8Array(0) } as const;
     const { response } = await time.until(
-      link.call({ request, repeatable: true, timeoutMs: 5_000 }),
+      link.call({ request, repeatable: true, deadline: fixedDeadline(time, 5_000) }),
     );
     return response.type === 'ok' && String(Buffer.from(response.payload));
   };

@@ -62,6 +62,7 @@ test('[LOCK-88] the leader is the session that holds the lock and wrote the key'
   assert.equal(await time.until(election.leader()), undefined);
   const lock = await time.until(registry.lock('n'));
   assert.equal(await time.until(election.leader()), undefined, 'it holds, but has said nothing');
+  await time.until(registry.delete('n'));
   await time.until(lock.unlock());
   await time.until(registry.election('n').campaign('me'));
   assert.equal((await time.until(election.leader()))?.text(), 'me');

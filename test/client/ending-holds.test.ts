@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { op, type Registry, type RegistryRecord } from '../../src/client/index.ts';
 import { failure, harness, type Harness } from './support/harness.ts';
-import { HOLDS_IN_SESSION, HOLDS_WITH_SESSION, running } from './support/holds.ts';
+import { HOLDS_IN_SESSION, HOLDS_WITH_SESSION, inOwnSession, running } from './support/holds.ts';
 
 async function isTaken({ time, another }: Harness, name = 'k'): Promise<boolean> {
   return (await time.until(another().lockQueue(name))).length > 0;
@@ -16,9 +16,12 @@ async function afterFailedUnlock(): Promise<
   const one = harness();
   const { time, registry } = one;
   const { id: session } = await time.until(registry.openSession());
-  const lock = (await time.until(registry.put('k', 'v', { session, lock: true }))).lock!;
+  const { token } = await time.until(HOLDS_IN_SESSION['put']!(registry, 'k', session));
+  const lock = { session, token };
   await time.until(failure(registry.unlock('k', lock, { signal: AbortSignal.abort() })));
-  return { ...one, session, unlock: () => time.until(registry.unlock('k', lock)) };
+  const unlock = async (): Promise<void> =>
+    assert.equal((await time.until(failure(registry.unlock('k', lock)))).code, 'not-held');
+  return { ...one, session, unlock };
 }
 
 test('[LOCK-195] a function that closes its client at once keeps its lock', async () => {
@@ -59,10 +62,10 @@ test('[LOCK-196] the unlock of a put can be repeated beside a later put', async 
   assert.equal(await isTaken(one), false);
 });
 
-test('[LOCK-196] a repeated unlock, or close, releases the lock of a put', async () => {
+test('[LOCK-196] a failed unlock releases the lock of a put, also beside a close', async () => {
   for (const closes of [false, true]) {
     const one = await afterFailedUnlock();
-    await (closes ? one.time.until(one.registry.close()) : one.unlock());
+    await (closes ? one.time.until(one.registry.close()) : one.time.advance(100));
     assert.equal(await isTaken(one), false);
   }
 });
@@ -80,14 +83,15 @@ test('[LOCK-188] the rejection of any write lets a put lock again', async () => 
     const { lock } = await time.until(registry.put('k', '1', { lock: true }));
     await time.until(another().breakLock('k', lock!.token, 'test'));
     assert.equal((await time.until(failure(write(registry)))).code, 'not-held', kind);
-    await time.until(registry.put('k', '3', { lock: true }));
+    await time.until(registry.put('k', '3', { lock: true, session: lock!.session }));
   }
 });
 
 test('[LOCK-188] the rejection of a transaction ends no fence of another lock', async () => {
   const { time, cluster, registry, another } = harness();
   cluster.raise();
-  const put = (key: string): Promise<RegistryRecord> => registry.put(key, '1', { lock: true });
+  const options = { ...(await time.until(inOwnSession(registry))), lock: true };
+  const put = (key: string): Promise<RegistryRecord> => registry.put(key, '1', options);
   const [a, b] = await time.until(Promise.all([put('a'), put('b')]));
   await time.until(another().breakLock('a', a.lock!.token, 'test'));
   await time.until(failure(registry.txn().then(op.delete('a'), op.delete('b')).commit()));
@@ -164,17 +168,6 @@ test('[LOCK-200] a signal that is first read after unlock does not abort', async
   }
 });
 
-test('[LOCK-200] a signal that is first read during a failing unlock reports a break', async () => {
-  const { time, registry, another } = harness();
-  const lock = await time.until(registry.lock('k'));
-  const failed = failure(lock.unlock({ signal: AbortSignal.abort() }));
-  const { signal } = lock;
-  await time.until(failed);
-  await time.until(another().breakLock('k', lock.token, 'test'));
-  await time.advance(1_000);
-  assert.equal(signal.aborted, true);
-});
-
 test('[LOCK-172] unlock with the token of a leader succeeds, and ends its session', async () => {
   const { time, registry } = harness();
   const { session, token } = await time.until(registry.election('k').campaign('me'));
@@ -191,7 +184,7 @@ test("[LOCK-184] a failed unlock releases no later put in another client's sessi
   await time.until(failure(lock.unlock({ signal: AbortSignal.abort() })));
   await time.until(registry.put('k', 'v', { session, lock: true }));
   await time.advance(100);
-  assert.equal(await isTaken(one), true);
   await time.until(lock.unlock());
-  assert.equal(await isTaken(one), false);
+  await time.advance(100);
+  assert.equal(await isTaken(one), true);
 });

@@ -3,23 +3,23 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RetryingLink } from '../../src/client/link/retrying-link.ts';
 import { Endpoints } from '../../src/client/link/endpoints.ts';
-import type { OpenEndpoint } from '../../src/client/link/link.ts';
+import type { LinkCall, OpenEndpoint } from '../../src/client/link/link.ts';
 import { failure } from './support/harness.ts';
 import { VirtualTime } from './support/virtual-time.ts';
+import { fixedDeadline } from '../../src/client/time/call-deadline.ts';
 
-const QUERY = {
+const query = (time: VirtualTime, timeoutMs = 10_000): LinkCall => ({
   request: { type: 'query', consistency: 'local', query: new Uint8Array(0) },
   repeatable: true,
-  timeoutMs: 10_000,
-  signal: undefined,
-} as const;
+  deadline: fixedDeadline(time, timeoutMs),
+});
 
 /** The error of a call by a client with this one endpoint. */
 function failureOver(endpoint: string, open: OpenEndpoint, time: VirtualTime) {
   const timing = { environment: time, connectTimeoutMs: 500, silenceMs: 0 };
   const endpoints = [endpoint];
   const link = new RetryingLink({ endpoints, open, followLeader: true, maxInFlight: 1, ...timing });
-  return failure(time.until(link.call(QUERY))).finally(() => link.close());
+  return failure(time.until(link.call(query(time)))).finally(() => link.close());
 }
 
 test('[REPLICA-14] a client behind a proxy tries it again after one silent member', async () => {
@@ -85,7 +85,7 @@ test('[DIAL-5] a client outlasts a balancer that chooses a vanished node six tim
   };
   const timing = { environment: time, connectTimeoutMs: 1_000, silenceMs: 1_000, maxInFlight: 1 };
   const link = new RetryingLink({ endpoints: ['balancer:1'], open, followLeader: true, ...timing });
-  await time.until(link.call(QUERY));
+  await time.until(link.call(query(time)));
   assert.equal(dials, 8);
 });
 
@@ -109,7 +109,7 @@ test('[DIAL-5] a client does not only alternate between members without a leader
     followLeader: true,
     ...timing,
   });
-  await time.until(link.call(QUERY));
+  await time.until(link.call(query(time)));
   assert.equal(link.nodeId, 'new:1');
 });
 
@@ -117,7 +117,7 @@ test('[DIAL-5] a client does not only alternate between members without a leader
 async function servedBy(endpoints: string[], open: OpenEndpoint, time: VirtualTime) {
   const timing = { environment: time, connectTimeoutMs: 1_000, silenceMs: 0, maxInFlight: 1 };
   const link = new RetryingLink({ endpoints, open, followLeader: true, ...timing });
-  await time.until(link.call({ ...QUERY, timeoutMs: 5_000 }));
+  await time.until(link.call(query(time, 5_000)));
   return link.nodeId;
 }
 

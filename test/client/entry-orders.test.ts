@@ -33,7 +33,7 @@ function keyOf(w: World): string {
   const { life, grant, users, putTokens } = w.entry;
   const codes = [
     w.lock | (w.lastToken << 3) | (+w.hasRival << 6) | (+w.isForeign << 7) | (+w.isLent << 8),
-    w.released | (w.failed << 8),
+    w.released,
     w.callsLeft | (w.faultsLeft << 3) | (users.length << 6) | (n(life) << 10),
     bits(putTokens),
     grant === undefined ? 0 : grant.token | (+grant.isBorrowed << 3) | (n(grant.phase) << 4),
@@ -53,7 +53,7 @@ function keyOf(w: World): string {
 /** Several times faster than a spread. */
 function copyOf(w: World): World {
   const { entry, actors, lock, lastToken, hasRival, isForeign, isLent } = w;
-  const { released, failed, callsLeft, faultsLeft } = w;
+  const { released, callsLeft, faultsLeft } = w;
   return {
     entry,
     actors,
@@ -63,7 +63,6 @@ function copyOf(w: World): World {
     isForeign,
     isLent,
     released,
-    failed,
     callsLeft,
     faultsLeft,
   };

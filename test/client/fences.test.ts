@@ -141,6 +141,8 @@ for (const [level, start] of Object.entries({ first: harness, newest: raised }))
       await loseOwnSession(rig);
       await time.until(registry.put('elsewhere', 'v'));
       await assertFenced(rig, {}, 'session-expired');
+      const { code } = await failure(time.until(registry.unlock(NAME)));
+      assert.equal(code, byPut ? 'not-held' : 'session-expired');
       await take();
       const { lock } = await time.until(registry.put(NAME, 'again'));
       await time.until(registry.unlock(NAME, lock!));

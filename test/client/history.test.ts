@@ -44,7 +44,9 @@ test('[PAST-1] [PAST-5] locks and sessions are read as of a date', async () => {
     [true, false],
   );
   assert.equal(queue[0]!.session, session.id);
-  assert.ok(Math.abs(timeline.dateOf(holder!.since).getTime() - then.getTime() + 60_000) < 1_000);
+  assert.ok(
+    Math.abs(timeline.dateOf(holder!.sinceClusterTime).getTime() - then.getTime() + 60_000) < 1_000,
+  );
   const sessions = await time.until(registry.sessions({ revision }));
   const ended = sessions.find(({ id }) => id === session.id);
   assert.deepEqual([ended?.label, ended?.end], ['worker 7', 'closed']);
@@ -71,7 +73,7 @@ test('[PAST-3] [PAST-4] changes name the client of each, page by page', async ()
   assert.deepEqual(values, ['3', '2']);
   const [newest] = page.revisions;
   assert.deepEqual([newest?.session?.client?.name, newest?.omitted], ['worker.js', 0]);
-  assert.equal(newest?.date.getTime(), ORIGIN + newest!.time);
+  assert.equal(newest?.date.getTime(), ORIGIN + newest!.clusterTime);
   const asked = Array.from({ length: 1_001 }, (_, i) => (i < 1_000 ? 99 : newest.revision));
   const authors = await time.until(registry.authors(asked));
   assert.deepEqual(
@@ -80,6 +82,32 @@ test('[PAST-3] [PAST-4] changes name the client of each, page by page', async ()
   );
   const rest = await time.until(registry.changes({ prefix: 'jobs/', before: page.next! }));
   assert.deepEqual([rest.revisions.length, rest.next], [1, undefined]);
+});
+
+test('[PAST-11] a grant has the date at which the wait ended', async () => {
+  const { time, registry, another } = await dated();
+  const name = 'jobs/nightly';
+  const first = await time.until(registry.lock(name));
+  const waiting = another().lock(name);
+  await time.advance(6_000);
+  const freedAt = ORIGIN + time.now();
+  await time.until(first.unlock());
+  const { session, token } = await time.until(waiting);
+  const others = Array.from({ length: 1_000 }, () => ({ name: 'free', session, token }));
+  const dates = await time.until(registry.grantDates([...others, { name, session, token }]));
+  assert.deepEqual([dates.length, dates[0]], [1_001, undefined]);
+  const grantedAt = dates.at(-1)!.getTime();
+  assert.ok(grantedAt >= freedAt && grantedAt <= ORIGIN + time.now(), `${grantedAt - freedAt}`);
+});
+
+test('[PAST-11] a node of a release without that query knows no grant', async (t) => {
+  const { time, registry, cluster } = await dated();
+  const { session, token } = await time.until(registry.lock('job'));
+  const query = cluster.registry.query.bind(cluster.registry);
+  // No query has the number 255.
+  t.mock.method(cluster.registry, 'query', (bytes: Uint8Array) => query(bytes.with(1, 255)));
+  const dates = await time.until(registry.grantDates([{ name: 'job', session, token }]));
+  assert.deepEqual(dates, [undefined]);
 });
 
 test('[PAST-3] changes of maps have the names of their entries', async () => {
@@ -92,23 +120,4 @@ test('[PAST-3] changes of maps have the names of their entries', async () => {
     [change?.map, change?.key, change?.record?.key],
     ['settings', 'colour', 'colour'],
   );
-});
-
-test('[PAST-8] a node of an older release is named as the reason', async () => {
-  const { time, cluster, registry } = await dated();
-  const query = cluster.registry.query.bind(cluster.registry);
-  // Release 0.1.0 rejects the tags of these queries in this way.
-  cluster.registry.query = (bytes) => {
-    const isNew = bytes[1]! >= 30 && bytes[1]! <= 37;
-    return query(isNew ? Uint8Array.of(bytes[0]!, 99) : bytes);
-  };
-  const calls = [registry.timeline(), registry.changes(), registry.locks({ revision: 1 })];
-  for (const call of calls) {
-    const { code, message } = await time.until(failure(call));
-    assert.equal(code, 'wrong-version');
-    assert.match(message, /0\.2\.0 or a later/);
-  }
-  const { message } = await time.until(failure(registry.access.users()));
-  assert.match(message, /0\.3\.0 or a later/);
-  assert.equal((await time.until(registry.locks())).locks.length, 0);
 });

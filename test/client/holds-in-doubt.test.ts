@@ -5,7 +5,7 @@ import type { Request } from '../../src/protocol/index.ts';
 import { decodeCommand } from '../../src/registry/index.ts';
 import type { Fate } from './support/fake-cluster.ts';
 import { failure, harness, type Harness } from './support/harness.ts';
-import { running } from './support/holds.ts';
+import { inOwnSession, running } from './support/holds.ts';
 
 function isNoOp(request: Request): boolean {
   return request.type === 'propose' && decodeCommand(request.command).command.type === 'txn';
@@ -29,13 +29,24 @@ async function inDoubt(
   return () => commands.forEach((command) => cluster.apply(command));
 }
 
-/** A client whose put with `lock` in its own session has ended with an unknown outcome. */
-async function putInDoubt(fate: Fate): Promise<Harness & { readonly deliver: () => void }> {
+/** A client whose calls name the registry's own session, and so share its locks. */
+type Sharing = Harness & { readonly own: { readonly session: number } };
+
+async function sharing(): Promise<Sharing> {
   const one = harness();
   one.cluster.raise();
+  return { ...one, own: await one.time.until(inOwnSession(one.registry)) };
+}
+
+/** A client whose put with `lock` in its own session has ended with an unknown outcome. */
+async function putInDoubt(fate: Fate): Promise<Sharing & { readonly deliver: () => void }> {
+  const one = await sharing();
   await one.time.until(one.registry.put('k', 'before'));
-  const put = (): Promise<unknown> => one.registry.put('k', 'mine', { lock: true, timeout: 100 });
-  return { ...one, deliver: await inDoubt(one, fate, put) };
+  const options = { ...one.own, lock: true, timeout: 100 };
+  return {
+    ...one,
+    deliver: await inDoubt(one, fate, () => one.registry.put('k', 'mine', options)),
+  };
 }
 
 test('[LOCK-184] an unlock that arrives late releases no later hold', async () => {
@@ -78,18 +89,18 @@ test('[LOCK-203] a put in doubt that took the lock is fenced, from its rejection
 });
 
 test('[LOCK-203] a put in doubt that took the lock is a hold until its unlock', async () => {
-  const { time, registry } = await putInDoubt({ type: 'held' });
+  const { time, registry, own } = await putInDoubt({ type: 'held' });
   await time.until(registry.put('k', 'at once'));
   await time.advance(1_000);
-  await time.until((await time.until(registry.lock('k'))).unlock());
+  await time.until((await time.until(registry.lock('k', own))).unlock());
   const { lock } = (await time.until(registry.get('k')))!;
   await time.until(registry.unlock('k', lock!));
   assert.equal((await time.until(registry.put('k', 'plain'))).lock, undefined);
 });
 
 test('[LOCK-203] a nested hold does not release the lock of a put in doubt', async () => {
-  const { time, registry } = await putInDoubt({ type: 'held' });
-  const inner = await time.until(registry.lock('k'));
+  const { time, registry, own } = await putInDoubt({ type: 'held' });
+  const inner = await time.until(registry.lock('k', own));
   await time.until(inner.unlock());
   await time.advance(1_000);
   const { lock } = (await time.until(registry.get('k')))!;
@@ -99,13 +110,13 @@ test('[LOCK-203] a nested hold does not release the lock of a put in doubt', asy
 });
 
 /** A put in doubt whose lock is broken after a nested hold, while the client's inquiry pauses. */
-async function brokenInDoubt(): Promise<Harness> {
+async function brokenInDoubt(): Promise<Sharing> {
   const one = await putInDoubt({ type: 'held' });
-  const { time, cluster, registry, another } = one;
+  const { time, cluster, registry, another, own } = one;
   cluster.fateOf = ({ type }) => ({ type: type === 'propose' ? 'lost' : 'served' });
   await time.advance(20_200);
   cluster.fateOf = () => ({ type: 'served' });
-  const inner = await time.until(registry.lock('k'));
+  const inner = await time.until(registry.lock('k', own));
   await time.until(inner.unlock());
   await time.until(another().breakLock('k', inner.token, 'test'));
   return one;
@@ -117,18 +128,20 @@ test('[LOCK-203] a put in doubt stays fenced after a nested hold', async () => {
 });
 
 test('[LOCK-203] the late result of a put in doubt replaces no later hold', async () => {
-  const { time, registry } = await brokenInDoubt();
-  const { lock } = await time.until(registry.put('k', 'again', { lock: true }));
+  const { time, registry, own } = await brokenInDoubt();
+  const { lock } = await time.until(registry.put('k', 'again', { ...own, lock: true }));
   await time.advance(2_000);
-  await time.until((await time.until(registry.lock('k'))).unlock());
+  await time.until((await time.until(registry.lock('k', own))).unlock());
   await time.advance(500);
   assert.deepEqual((await time.until(registry.put('k', 'still mine'))).lock, lock);
 });
 
 /** Leaves a put with `lock` in doubt, and returns while the client's inquiry pauses. */
-async function pausedInDoubt(one: Harness): Promise<void> {
-  const { time, cluster, registry } = one;
-  await inDoubt(one, { type: 'held' }, () => registry.put('k', 'v', { lock: true, timeout: 100 }));
+async function pausedInDoubt(one: Sharing): Promise<void> {
+  const { time, cluster, registry, own } = one;
+  await inDoubt(one, { type: 'held' }, () =>
+    registry.put('k', 'v', { ...own, lock: true, timeout: 100 }),
+  );
   cluster.fateOf = ({ type }) => ({ type: type === 'propose' ? 'lost' : 'served' });
   await time.advance(20_200);
   cluster.fateOf = () => ({ type: 'served' });
@@ -136,10 +149,9 @@ async function pausedInDoubt(one: Harness): Promise<void> {
 
 test('[LOCK-203] the unlock of an older token leaves a put in doubt fenced', async () => {
   for (const waitMs of [0, 2_000]) {
-    const one = harness();
-    const { time, cluster, registry, another } = one;
-    cluster.raise();
-    const older = (await time.until(registry.put('k', 'first', { lock: true }))).lock!;
+    const one = await sharing();
+    const { time, registry, another, own } = one;
+    const older = (await time.until(registry.put('k', 'first', { ...own, lock: true }))).lock!;
     await time.until(another().breakLock('k', older.token, 'test'));
     await time.until(failure(registry.put('k', 'reports the loss')));
     await pausedInDoubt(one);
@@ -153,9 +165,8 @@ test('[LOCK-203] the unlock of an older token leaves a put in doubt fenced', asy
 
 test('[LOCK-203] the unlock of a put in doubt ends only its hold', async () => {
   for (const hasFunction of [true, false]) {
-    const one = harness();
-    const { time, cluster, registry } = one;
-    cluster.raise();
+    const one = await sharing();
+    const { time, registry } = one;
     await time.until(registry.put('k', 'before'));
     await pausedInDoubt(one);
     const lock = (await time.until(registry.get('k')))!.lock!;
@@ -179,8 +190,8 @@ test('[LOCK-203] a put in doubt that did not arrive is cancelled', async () => {
 
 test('[LOCK-203] a put in doubt can be repeated at once, and one unlock ends both', async () => {
   for (const type of ['lost', 'held'] as const) {
-    const { time, registry } = await putInDoubt({ type });
-    const { lock } = await time.until(registry.put('k', 'again', { lock: true }));
+    const { time, registry, own } = await putInDoubt({ type });
+    const { lock } = await time.until(registry.put('k', 'again', { ...own, lock: true }));
     await time.until(registry.unlock('k', lock!));
     await time.advance(1_000);
     assert.equal((await time.until(registry.put('k', 'plain'))).lock, undefined, type);
@@ -188,12 +199,13 @@ test('[LOCK-203] a put in doubt can be repeated at once, and one unlock ends bot
 });
 
 test('[LOCK-203] a put in doubt inside another put has an unlock of its own', async () => {
-  const one = harness();
-  const { time, cluster, registry } = one;
-  cluster.raise();
-  const lock = (await time.until(registry.put('k', 'outer', { lock: true }))).lock!;
+  const one = await sharing();
+  const { time, registry, own } = one;
+  const lock = (await time.until(registry.put('k', 'outer', { ...own, lock: true }))).lock!;
   const inner = await time.until(running(registry, 'k', { session: lock.session }));
-  await inDoubt(one, { type: 'held' }, () => registry.put('k', 'v', { lock: true, timeout: 100 }));
+  await inDoubt(one, { type: 'held' }, () =>
+    registry.put('k', 'v', { ...own, lock: true, timeout: 100 }),
+  );
   for (const pair of ['inner', 'outer']) {
     await time.until(registry.unlock('k', lock));
     await time.advance(2_000);
@@ -204,10 +216,9 @@ test('[LOCK-203] a put in doubt inside another put has an unlock of its own', as
 });
 
 test('[LOCK-203] an older token does not end the fence after the session has ended', async () => {
-  const one = harness();
-  const { time, cluster, registry, another } = one;
-  cluster.raise();
-  const older = (await time.until(registry.put('k', 'first', { lock: true }))).lock!;
+  const one = await sharing();
+  const { time, registry, another, own } = one;
+  const older = (await time.until(registry.put('k', 'first', { ...own, lock: true }))).lock!;
   await time.until(another().breakLock('k', older.token, 'test'));
   await time.until(failure(registry.put('k', 'reports the loss')));
   await pausedInDoubt(one);
@@ -215,4 +226,14 @@ test('[LOCK-203] an older token does not end the fence after the session has end
   await time.advance(6_000);
   await time.until(failure(registry.unlock('k', older)));
   assert.equal((await time.until(failure(registry.put('k', 'stale')))).code, 'session-expired');
+});
+
+test('[LOCK-341] a put in doubt that names no session gives its lock back', async () => {
+  const one = await sharing();
+  const { time, registry } = one;
+  await inDoubt(one, { type: 'held' }, () => registry.put('k', 'v', { lock: true, timeout: 100 }));
+  const { modRevision } = (await time.until(one.another().get('k')))!;
+  assert.ok((await time.until(registry.lock('k'))).token > modRevision);
+  await time.until(registry.unlock('k'));
+  assert.deepEqual(await time.until(registry.lockQueue('k')), []);
 });

@@ -5,6 +5,7 @@ import type { ClientSession } from '../../src/client/sessions/client-session.ts'
 import { OwnSession } from '../../src/client/sessions/own-session.ts';
 import { harness } from './support/harness.ts';
 import { VirtualTime } from './support/virtual-time.ts';
+import { fixedDeadline } from '../../src/client/time/call-deadline.ts';
 
 test('[LOCK-67] a release that failed can be tried again', async () => {
   const { time, cluster, registry } = harness();
@@ -25,8 +26,8 @@ test('[SESS-56] a session that opens after the registry was closed is abandoned'
   const opened = new Promise<ClientSession>((resolve) => {
     open = resolve;
   });
-  const own = new OwnSession(() => opened, new VirtualTime());
-  const acquired = own.acquire({ deadlineMs: 1e9, signal: undefined }).catch(() => undefined);
+  const own = new OwnSession(() => opened);
+  const acquired = own.acquire(fixedDeadline(new VirtualTime(), 1e9)).catch(() => undefined);
   await own.close(100);
   open?.(session as unknown as ClientSession);
   await opened;

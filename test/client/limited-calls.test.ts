@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CallGate } from '../../src/client/calls/call-gate.ts';
 import { overloadError } from '../../src/client/calls/rejections.ts';
-import type { CallDeadline } from '../../src/client/time/call-deadline.ts';
+import { deadlineIn, type CallDeadline } from '../../src/client/time/call-deadline.ts';
 import { VirtualTime } from './support/virtual-time.ts';
+import { defaultDeadline } from './support/deadlines.ts';
 
 const STEP_MS = 10;
 const SERVED_PER_STEP = 10;
@@ -13,24 +14,24 @@ const TIMED_OUT = new DOMException('as by AbortSignal.timeout', 'TimeoutError');
 function server({ isPatient = false } = {}) {
   const time = new VirtualTime();
   const gate = new CallGate(time, { min: 32, max: 128 }, () => overloadError('timeout', 'call'));
-  const started: CallDeadline[] = [];
+  const started: { deadline: CallDeadline; sentAtMs: number | undefined }[] = [];
   const tally = { served: 0, late: 0, rejected: 0 };
   const signalAfter = (ms: number, reason: unknown = TIMED_OUT) => {
     const caller = new AbortController();
     time.setTimer(ms, () => caller.abort(reason));
     return caller.signal;
   };
-  const start = (admitted: CallDeadline) => started.push(admitted);
   const call = (signal?: AbortSignal, timeoutMs = 5_000) => {
-    const deadline = { deadlineMs: time.now() + timeoutMs, timeoutMs, signal };
-    if (gate.tryEnter()) start(deadline);
+    const deadline = defaultDeadline(time, timeoutMs, signal);
+    const start = (sentAtMs?: number) => started.push({ deadline, sentAtMs });
+    if (gate.tryEnter()) start();
     else gate.wait(deadline, isPatient).then(start, () => tally.rejected++);
   };
   const respond = (count: number) => {
-    for (const deadline of started.splice(0, count)) {
+    for (const { deadline, sentAtMs } of started.splice(0, count)) {
       const isLate = time.now() >= deadline.deadlineMs || deadline.signal?.aborted === true;
       tally[isLate ? 'late' : 'served']++;
-      gate.leave(deadline);
+      gate.leave(deadline, sentAtMs);
     }
   };
   const run = async (forMs: number, callsPerStep = 0, each = () => call()) => {
@@ -124,8 +125,11 @@ test("[LOAD-2] the time that a busy process adds does not shorten a signal's tim
   await run(4_000, 2 * SERVED_PER_STEP, () => call(signalAfter(3_000)));
   while (gate.load > 200) await run(STEP_MS);
   assert.ok(gate.load > 128);
-  const deadline = { deadlineMs: time.now() + 15_000, timeoutMs: 15_000, addedMs: 10_000 };
-  assert.equal(gate.rejection({ ...deadline, signal: signalAfter(3_000) }), undefined);
+  const environment = Object.assign(time, { iterationMs: () => 15_000 / 48 });
+  const settings = { requestTimeoutMs: 5_000, maxRequestTimeoutMs: 30_000 };
+  const deadline = deadlineIn({ environment, settings }, undefined, signalAfter(3_000));
+  assert.equal(deadline.addedMs, 10_000);
+  assert.equal(gate.rejection(deadline), undefined);
 });
 
 test('[LOAD-1] one measured rate rejects new calls once a waiting call has been late', async () => {
@@ -135,7 +139,7 @@ test('[LOAD-1] one measured rate rejects new calls once a waiting call has been 
   for (let i = 0; i < 1_000; i++) call();
   await run(800);
   assert.equal(tally.rejected, 1);
-  const deadline = { deadlineMs: time.now() + 400, timeoutMs: 400, signal: undefined };
+  const deadline = defaultDeadline(time, 400);
   const rejection = gate.rejection(deadline)?.catch(({ code }) => code);
   await run(100);
   assert.equal(await rejection, 'timeout');

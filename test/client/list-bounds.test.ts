@@ -40,8 +40,10 @@ test('[API-990] `prefix`, `end` and `after` bound a list in both directions', as
 test('[API-990] `records` pages backwards, also typed and at a past revision', async () => {
   const { time, registry } = harness();
   for (const key of 'abcdefg') await time.until(registry.put(key, new Uint8Array(400_000)));
-  const { revision, more } = await time.until(registry.list({ descending: true, end: 'f' }));
-  assert.ok(more);
+  const { revision, records: all } = await time.until(
+    registry.list({ descending: true, end: 'f' }),
+  );
+  assert.equal(all.map(({ key }) => key).join(''), 'edcba');
   await time.until(registry.delete('c'));
   await time.until(registry.put('h', ''));
   const backwards = (options: ListOptions): Promise<string> =>

@@ -117,7 +117,7 @@ for (const [mode, holds, waits] of [
     await time.advance(500);
     assert.equal(await queueLength(harnessed), 2);
     controller.abort();
-    assert.equal((await aborted).code, 'aborted');
+    assert.equal((await time.until(aborted)).code, 'aborted');
     await time.advance(500);
     assert.equal(await queueLength(harnessed), 1);
     const rejected = await failure(time.until(another().lock('n', { ...waits, try: true })));
@@ -130,11 +130,11 @@ for (const [mode, holds, waits] of [
     const { time, cluster, registry, another } = harnessed;
     await time.until(registry.lock('n', holds));
     const other = another();
-    await time.until(other.put('warm', ''));
+    const session = await time.until(other.openSession());
     cluster.fateOf = (request) => ({ type: request.type === 'propose' ? 'cutAfter' : 'served' });
-    const controller = new AbortController();
-    const waiting = failure(other.lock('n', { ...waits, signal: controller.signal }));
-    await eventually(time, 'a place', () => cluster.count('lock') >= 2);
+    const [controller, before] = [new AbortController(), cluster.count('lock')];
+    const waiting = failure(other.lock('n', { ...waits, session, signal: controller.signal }));
+    await eventually(time, 'a place', () => cluster.count('lock') > before);
     controller.abort();
     assert.equal((await time.until(waiting)).code, 'aborted');
     await time.advance(2_000);
@@ -159,8 +159,8 @@ test('[LOCK-83] contradicting options are rejected before anything is sent', asy
     assert.match(error.message, message);
   }
   assert.equal(cluster.count('lock'), 0);
-  await time.until(registry.lock('n', SHARED));
-  const conflict = await failure(time.until(registry.lock('n')));
+  const { session } = await time.until(registry.lock('n', SHARED));
+  const conflict = await failure(time.until(registry.lock('n', { session })));
   assert.equal(conflict.code, 'lock-conflict');
   const many = await failure(time.until(registry.lock('m', { limit: 2, permits: 3 })));
   assert.equal(many.code, 'invalid-argument');

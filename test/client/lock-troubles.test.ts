@@ -111,12 +111,13 @@ test('[LOCK-120] a place given up is removed, although an earlier one was shared
     const { time, registry, another } = harness();
     const other = another();
     const first = await time.until(registry.lock('n'));
-    const second = await time.until(registry.lock('n'));
+    const { session } = first;
+    const second = await time.until(registry.lock('n', { session }));
     assert.equal(first.token, second.token);
     await time.until(other.unlock('n', first));
     if (isReported) await time.advance(200);
     const held = await time.until(other.lock('n'));
-    const late = await failure(time.until(registry.lock('n', { wait: 100 })));
+    const late = await failure(time.until(registry.lock('n', { session, wait: 100 })));
     assert.equal(late.code, 'lock-timeout');
     await time.until(held.unlock());
     await time.advance(1_000);
@@ -128,11 +129,12 @@ test('[LOCK-120] a place given up is removed, although an earlier one was shared
 test('[LOCK-120] so is one whose last caller was certainly not served', async () => {
   const { time, cluster, registry, another } = harness();
   const held = await time.until(another().lock('n'));
-  const waiting = failure(registry.lock('n', { wait: 1_000 }));
+  const session = await time.until(registry.openSession());
+  const waiting = failure(registry.lock('n', { session, wait: 1_000 }));
   await time.advance(500);
   cluster.fateOf = (request) =>
     request.type === 'propose' ? { type: 'refused', code: 'no-leader' } : { type: 'served' };
-  const rejected = failure(registry.lock('n', { timeout: 2_000 }));
+  const rejected = failure(registry.lock('n', { session, timeout: 2_000 }));
   assert.equal((await time.until(waiting)).code, 'lock-timeout');
   assert.equal((await time.until(rejected)).code, 'no-quorum');
   cluster.fateOf = () => ({ type: 'served' });

@@ -4,8 +4,6 @@ import { test } from 'node:test';
 import { pause } from '../../src/client/time/waiting.ts';
 import { failure, harness, type Harness } from './support/harness.ts';
 
-const HAS_CONTEXT = Number.parseInt(process.versions.node) >= 24;
-
 function warned(): Harness & { warnings: string[]; work: (ms: number) => Promise<void> } {
   const one = harness();
   const warnings: string[] = [];
@@ -13,22 +11,84 @@ function warned(): Harness & { warnings: string[]; work: (ms: number) => Promise
   return { ...one, warnings, work: (ms) => pause(ms, one.time, undefined) };
 }
 
-test('[LOCK-122] a call nested after an await is reported, at once on Node.js 24', async () => {
+test('[LOCK-122] a call that the function of its lock awaits is rejected', async () => {
   const { time, registry, warnings, work } = warned();
-  void failure(
+  const inners = [
+    () => registry.withLock('k', async () => undefined),
+    () => registry.withLock(['a', 'k'], async () => undefined),
+    () => registry.withLock('other', () => registry.acquire('k')),
+    () => registry.lock('k', { mode: 'shared' }),
+    async () => Promise.all([work(1), registry.lock('k')]),
+  ];
+  for (const inner of inners) {
+    const later = async () => (await work(10), await inner());
+    for (const body of [inner, later]) {
+      const { code, message } = await time.until(failure(registry.withLock<unknown>('k', body)));
+      assert.equal(code, 'lock-conflict');
+      assert.match(message, /'k' inside the function .* pass \{ session: lock\.session \}$/);
+    }
+  }
+  assert.deepEqual([warnings, await time.until(registry.lockQueue('k'))], [[], []]);
+});
+
+test('[LOCK-122] one that it awaits later is rejected after 10 s', async () => {
+  const { time, registry, another, warnings, work } = warned();
+  const nested = (options = {}) =>
+    registry.withLock('k', options, async () => {
+      await work(100);
+      const inner = registry.withLock('k', options, async () => undefined);
+      await work(100);
+      await inner;
+    });
+  const sinceMs = time.now();
+  const { code, message } = await time.until(failure(nested()));
+  assert.equal(code, 'lock-conflict');
+  assert.match(message, /inside the function .* set `wait`$/);
+  assert.equal(Math.round((time.now() - sinceMs) / 1_000), 10);
+  assert.deepEqual(warnings, []);
+
+  const reader = failure(nested({ mode: 'shared' }));
+  await time.advance(50);
+  const writer = another().withLock('k', async () => 'written');
+  assert.equal((await time.until(reader)).code, 'lock-conflict');
+  assert.equal(await time.until(writer), 'written');
+});
+
+test('[LOCK-122] with `wait` it waits on, and a semaphore that all nest in is freed', async () => {
+  const { time, registry, work } = warned();
+  const inner = (options: object) => registry.withLock('k', options, async () => 'ran');
+  const [later] = await time.until(
     registry.withLock('k', async () => {
-      await work(10);
-      await registry.withLock('other', () => registry.acquire('k'));
+      const begun = inner({ wait: '1m' });
+      await work(15_000);
+      return [begun];
     }),
   );
-  await time.advance(100);
-  assert.equal(warnings.length, HAS_CONTEXT ? 1 : 0);
-  await time.advance(20_000);
-  assert.equal(warnings.length, 1);
-  assert.match(
-    warnings[0]!,
-    HAS_CONTEXT ? /'k' inside the function/ : /'k', held by .* this client/,
+  assert.equal(await time.until(later), 'ran');
+  const terms = { limit: 2 };
+  const nest = () => registry.withLock('k', terms, () => work(100).then(() => inner(terms)));
+  const [first] = await time.until(Promise.all([failure(nest()), nest().catch(() => undefined)]));
+  assert.equal(first.code, 'lock-conflict');
+});
+
+test('[LOCK-122] one that fits beside it is not, nor one that it only begins', async () => {
+  const { time, registry, work } = warned();
+  for (const terms of [{ mode: 'shared' }, { limit: 2 }] as const) {
+    await time.until(
+      registry.withLock('k', terms, () => registry.withLock('k', terms, () => work(1))),
+    );
+  }
+  const [later] = await time.until(
+    registry.withLock('k', async () => {
+      const begun = registry.withLock('k', async () => 'later');
+      await work(10);
+      return [begun];
+    }),
   );
+  assert.equal(await time.until(later), 'later');
+  const one = { limit: 1 };
+  const nested = registry.withLock('k', one, () => registry.withLock('k', one, () => work(1)));
+  assert.equal((await time.until(failure(nested))).code, 'lock-conflict');
 });
 
 test('[LOCK-122] calls that only compete get no advice to share a session', async () => {
@@ -104,20 +164,18 @@ test('[LOCK-123] long waits for many locks give few lines, which count the other
   assert.match(warnings.join(), /5 more like it suppressed/);
 });
 
-test('[LOCK-340] callers of `lock` that overlap cause one warning, with the remedy', async () => {
-  for (const apartMs of [0, 30]) {
-    const { time, registry, warnings, work } = warned();
-    const call = async (): Promise<void> => {
-      await registry.lock('k');
-      await work(100);
-      await registry.unlock('k');
-    };
-    await time.until(call().then(call));
-    assert.equal(warnings.length, 0);
-    await time.until(Promise.all([0, 1, 2].map((at) => work(at * apartMs).then(call))));
-    assert.equal(warnings.length, 1);
-    assert.match(warnings[0]!, /hold lock 'k' at once.*`withLock`/);
-  }
+test('[LOCK-340] callers of `lock` that overlap in a session cause one warning', async () => {
+  const { time, registry, warnings, work } = warned();
+  const session = await time.until(registry.openSession());
+  const call = async (): Promise<void> => {
+    await using _ = await registry.lock('k', { session });
+    await work(100);
+  };
+  await time.until(call().then(call));
+  assert.equal(warnings.length, 0);
+  await time.until(Promise.all([0, 1, 2].map(call)));
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0]!, /hold lock 'k' at once.*omit `session`/);
 });
 
 test('[LOCK-340] readers cause none, nor does a caller that names its session', async () => {

@@ -19,7 +19,7 @@ async function queueOf({ time, another }: Harness, name: string): Promise<readon
 test('[M4] [LOCK-50] `try` acquires a free lock, and fails on a held one at once', async () => {
   const { time, registry, another } = harness();
   const lock = await time.until(registry.lock('n', { try: true }));
-  const again = await time.until(registry.lock('n', { try: true }));
+  const again = await time.until(registry.lock('n', { try: true, session: lock.session }));
   assert.equal(again.token, lock.token);
   const other = another();
   const error = await failure(time.until(other.lock('n', { try: true })));
@@ -210,7 +210,7 @@ test('[LOCK-57] a handle whose lock another caller released does not block the p
   const { time, registry, another } = harnessed;
   const other = another();
   const first = await time.until(other.lock('n'));
-  const second = await time.until(other.lock('n'));
+  const second = await time.until(other.lock('n', { session: first.session }));
   assert.equal(second.token, first.token, 'one session, one place');
   await time.until(other.unlock('n', { session: first.session, token: first.token }));
   assert.equal((await failure(time.until(second.unlock()))).code, 'not-held');
@@ -419,7 +419,8 @@ test('[LOCK-66] many waits at once print no warning on stderr', async () => {
   process.on('warning', warned);
   const holder = await time.until(harnessed.another().lock('n'));
   const waiting = Array.from({ length: 30 }, (_, i) => registry.lock(i === 0 ? 'n' : `n${i}`));
-  const holding = Array.from({ length: 30 }, () => registry.lock('n'));
+  const holding = Array.from({ length: 30 }, () => registry.lock('n').then((one) => one.unlock()));
+  void waiting[0]!.then((one) => one.unlock());
   await time.advance(500);
   await time.until(holder.unlock());
   await time.until(Promise.all([...waiting, ...holding]));

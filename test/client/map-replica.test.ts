@@ -44,8 +44,8 @@ function asOf(changes: readonly Written[], revision: number): Map<string, MapCha
   return map;
 }
 
-test("[MAP-20] an entry is never older than the process's own change or the watch", () => {
-  fc.assert(
+test("[MAP-20] an entry is never older than the process's own change or the watch", async () => {
+  await fc.assert(
     fc.property(log, (changes) => {
       const replica = new MapReplica<number>(() => assert.fail('nothing is invalid'));
       let watched = 0;
@@ -92,14 +92,15 @@ function bad(revision: number): MapChange<number> {
   return { type: 'invalid', key: 'k', revision, entry };
 }
 
-test('[MAP-22] reads leave out an invalid value, and it is reported once', async () => {
+test('[MAP-22] an invalid value throws and is not listed, and it is reported once', async () => {
   const received: string[] = [];
   const replica = new MapReplica<number>(({ key, revision }) =>
     received.push(`${key}@${revision}`),
   );
   replica.replace([change('k', 1, 1)], 1);
   replica.applyWatched(bad(2), true);
-  assert.deepEqual([replica.get('k'), replica.size, replica.keys()], [undefined, 0, []]);
+  assert.throws(() => replica.get('k'), { code: 'invalid-value' });
+  assert.deepEqual([replica.size, replica.keys()], [0, []]);
   replica.replace([bad(2)], 5);
   replica.applyWatched(bad(6), true);
   replica.applyAhead(bad(6));
@@ -108,4 +109,19 @@ test('[MAP-22] reads leave out an invalid value, and it is reported once', async
   assert.equal(replica.invalid().length, 1);
   replica.applyWatched(change('k', 7, 3), true);
   assert.deepEqual([replica.get('k'), replica.invalid()], [3, []]);
+});
+
+test('[MAP-20] lists follow each change, and their callers may reorder them', () => {
+  const replica = new MapReplica<number>(() => undefined);
+  const pairs = () => replica.entries().map(({ key, value }) => `${key}=${value}`);
+  replica.replace([change('a', 1, 1), change('b', 2, 2)], 2);
+  replica.keys().reverse();
+  replica.entries().reverse();
+  assert.deepEqual(pairs(), ['a=1', 'b=2']);
+  replica.applyWatched(change('a', 3, 3), true);
+  assert.deepEqual(pairs(), ['a=3', 'b=2']);
+  replica.applyAhead(change('b', 4, undefined));
+  assert.deepEqual(pairs(), ['a=3']);
+  replica.replace([], 5);
+  assert.deepEqual(pairs(), []);
 });

@@ -101,7 +101,7 @@ test('[LOCK-171] a hold that was broken does not count for the next grant', asyn
   const { time, registry, another } = harness();
   const broken = await time.until(registry.lock(NAME));
   await time.until(another().breakLock(NAME, broken.token, 'test'));
-  const next = await time.until(registry.lock(NAME));
+  const next = await time.until(registry.lock(NAME, { session: broken.session }));
   assert.equal((await failure(time.until(broken.unlock()))).code, 'not-held');
   assert.equal(await time.until(holderOf(registry)), next.token);
   await time.until(next.unlock());
@@ -110,7 +110,8 @@ test('[LOCK-171] a hold that was broken does not count for the next grant', asyn
 
 test('[LOCK-172] unlock ends the hold of a handle, and all holds of a token', async () => {
   const { time, registry } = harness();
-  const take = () => time.until(registry.lock(NAME));
+  const session = await time.until(registry.openSession());
+  const take = () => time.until(registry.lock(NAME, { session }));
   const [first, second, third] = [await take(), await take(), await take()];
   await time.until(registry.unlock(NAME, first));
   assert.equal(await time.until(holderOf(registry)), first.token);
@@ -163,7 +164,7 @@ test('[LOCK-172] unlock with a token ends a put in flight, not the hold around i
   const { time, registry } = harness();
   const outer = await time.until(registry.lock(NAME));
   const { session, token } = outer;
-  const putting = registry.put(NAME, 'v', { lock: true });
+  const putting = registry.put(NAME, 'v', { session, lock: true });
   await time.advance(0);
   await time.until(Promise.all([putting, registry.unlock(NAME, { session, token })]));
   assert.equal(await time.until(holderOf(registry)), token);
@@ -212,7 +213,7 @@ test('[LOCK-205] the repeated unlock of a put ends no hold that was in flight', 
   for (const isGranted of [true, false]) {
     const { time, registry } = harness();
     const { lock } = await time.until(registry.put(NAME, 'v', { lock: true }));
-    const taking = registry.lock(NAME);
+    const taking = registry.lock(NAME, { session: lock!.session });
     await time.advance(0);
     await registry.unlock(NAME, lock!);
     if (isGranted) await time.until(taking);
@@ -227,7 +228,7 @@ test('[LOCK-175] a put with lock keeps the lock if the last hold ends meanwhile'
     const { time, registry } = harness();
     const first = await time.until(registry.lock(NAME));
     const early = isPutFirst ? undefined : first.unlock();
-    const putting = registry.put(NAME, 'v', { lock: true });
+    const putting = registry.put(NAME, 'v', { session: first.session, lock: true });
     await time.until(early ?? first.unlock());
     const { lock } = await time.until(putting);
     await time.advance(1_000);
@@ -239,8 +240,9 @@ test('[LOCK-175] a put with lock keeps the lock if the last hold ends meanwhile'
 
 test('[LOCK-175] a put with lock that fails does not keep the lock', async () => {
   const { time, registry } = harness();
-  const first = await time.until(registry.lock(NAME, { mode: 'shared' }));
-  const putting = failure(registry.put(NAME, 'v', { lock: true }));
+  const session = await time.until(registry.openSession());
+  const first = await time.until(registry.lock(NAME, { session, mode: 'shared' }));
+  const putting = failure(registry.put(NAME, 'v', { session, lock: true }));
   await time.until(first.unlock());
   assert.equal((await time.until(putting)).code, 'locked');
   await time.advance(100);

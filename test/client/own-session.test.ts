@@ -4,6 +4,7 @@ import { HoldfastError, op } from '../../src/client/index.ts';
 import { OwnSession } from '../../src/client/sessions/own-session.ts';
 import { failure, harness } from './support/harness.ts';
 import { VirtualTime } from './support/virtual-time.ts';
+import { deadlineIn, fixedDeadline } from '../../src/client/time/call-deadline.ts';
 
 test('[API-20] a write that waits for a first session ends when the registry closes', async () => {
   let asked = 0;
@@ -16,8 +17,8 @@ test('[API-20] a write that waits for a first session ends when the registry clo
     });
   };
   const time = new VirtualTime();
-  const own = new OwnSession(open, time);
-  const waiting = own.acquire({ deadlineMs: time.now() + 5_000, signal: undefined });
+  const own = new OwnSession(open);
+  const waiting = own.acquire(fixedDeadline(time, 5_000));
   await own.close(1_000);
   fail?.(new HoldfastError('closed', 'this registry is closed'));
   await assert.rejects(waiting, { code: 'closed', outcome: 'not-applied' });
@@ -44,4 +45,44 @@ test('[SESS-510] at the session limit, writes that need no session go on', async
   await time.advance(2_000);
   const { session } = await time.until(client.put('k', '4', { ephemeral: true }));
   assert.ok(session !== undefined);
+});
+
+test('[LOAD-10] a burst shares its wait for the session, and no call ends early', async () => {
+  const time = new VirtualTime();
+  const own = new OwnSession(() => new Promise(() => {}));
+  const sinceMs = time.now();
+  const endOf = (timeoutMs: number, signal?: AbortSignal) =>
+    own
+      .acquire(fixedDeadline(time, timeoutMs, signal))
+      .catch(({ code }) => [code, time.now() - sinceMs]);
+  const burst = Array.from({ length: 1_000 }, (_, at) => endOf(100 + (at % 5)));
+  assert.equal(time.timers, 1);
+  const stop = new AbortController();
+  const others = [endOf(100, stop.signal), endOf(100), endOf(300), endOf(50)];
+  stop.abort();
+  for (const end of await time.until(Promise.all(burst))) assert.deepEqual(end, ['timeout', 104]);
+  assert.deepEqual(await time.until(Promise.all(others)), [
+    ['aborted', 0],
+    ['timeout', 100],
+    ['timeout', 300],
+    ['timeout', 50],
+  ]);
+  assert.equal(time.timers, 0);
+});
+
+test('[LOAD-10] in a busy process, the time of each call that shares a wait grows', async () => {
+  const time = new VirtualTime();
+  let iterationMs = 0;
+  const environment = Object.assign(time, { iterationMs: () => iterationMs });
+  const settings = { requestTimeoutMs: 5_000, maxRequestTimeoutMs: 30_000 };
+  const own = new OwnSession(
+    () => new Promise((resolve) => time.setTimer(8_000, () => resolve({ isLive: true } as never))),
+  );
+  const deadlines = [1, 2, 3].map(() =>
+    deadlineIn({ environment, settings }, undefined, undefined),
+  );
+  const waits = deadlines.map((deadline) => own.acquire(deadline));
+  iterationMs = 250;
+  await time.until(Promise.all(waits));
+  for (const deadline of deadlines) assert.equal(deadline.leftMs(), 4_000);
 });

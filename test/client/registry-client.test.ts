@@ -32,7 +32,7 @@ test('[M1] [M3] a record has its revisions, writer and time; delete returns it',
   assert.equal(second.modRevision, first.modRevision + 1);
   assert.equal(second.version, 2);
   assert.equal(second.lock, undefined);
-  assert.equal(second.expiresAt, undefined);
+  assert.equal(second.untilClusterTime, undefined);
   const removed = await time.until(registry.delete('k'));
   assert.equal(removed?.text(), 'two');
   assert.equal(await time.until(registry.delete('k')), undefined);
@@ -115,9 +115,9 @@ test('[M7] the default TTL applies unless the put overrides it', async () => {
   const plain = await time.until(registry.put('plain', 'v'));
   const kept = await time.until(registry.put('kept', 'v', { persist: true }));
   const longer = await time.until(registry.put('longer', 'v', { ttl: '30s' }));
-  assert.equal(Math.round((plain.expiresAt ?? 0) - plain.time), 10_000);
-  assert.equal(kept.expiresAt, undefined);
-  assert.equal(Math.round((longer.expiresAt ?? 0) - longer.time), 30_000);
+  assert.equal(Math.round((plain.untilClusterTime ?? 0) - plain.clusterTime), 10_000);
+  assert.equal(kept.untilClusterTime, undefined);
+  assert.equal(Math.round((longer.untilClusterTime ?? 0) - longer.clusterTime), 30_000);
   await time.advance(11_000);
   assert.equal(await time.until(registry.get('plain')), undefined);
   assert.equal((await time.until(registry.get('kept')))?.text(), 'v');
@@ -127,7 +127,7 @@ test('[M7] the default TTL applies unless the put overrides it', async () => {
 test('[M6] persist removes the TTL, and returns undefined for an absent key', async () => {
   const { time, registry } = harness();
   await time.until(registry.put('k', 'v', { ttl: '2s' }));
-  assert.equal((await time.until(registry.persist('k')))?.expiresAt, undefined);
+  assert.equal((await time.until(registry.persist('k')))?.untilClusterTime, undefined);
   assert.equal(await time.until(registry.persist('absent')), undefined);
   await time.advance(5_000);
   assert.equal((await time.until(registry.get('k')))?.text(), 'v');

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RetryingLink } from '../../src/client/link/retrying-link.ts';
-import type { OpenEndpoint } from '../../src/client/link/link.ts';
+import type { LinkCall, OpenEndpoint } from '../../src/client/link/link.ts';
 import { failure } from './support/harness.ts';
 import { VirtualTime } from './support/virtual-time.ts';
+import { fixedDeadline } from '../../src/client/time/call-deadline.ts';
 
 /**
  * Number of connections after which the nodes stop rejecting, so that a client without backoff
@@ -24,12 +25,11 @@ function linkTo(endpoints: readonly string[], open: OpenEndpoint, time: VirtualT
   });
 }
 
-const QUERY = {
+const query = (time: VirtualTime, timeoutMs = 10_000): LinkCall => ({
   request: { type: 'query', consistency: 'local', query: new Uint8Array(0) },
   repeatable: true,
-  timeoutMs: 10_000,
-  signal: undefined,
-} as const;
+  deadline: fixedDeadline(time, timeoutMs),
+});
 
 test('[API-22] a node that closes connections at once is tried less often each time', async () => {
   const time = new VirtualTime();
@@ -42,7 +42,7 @@ test('[API-22] a node that closes connections at once is tried less often each t
     return { send: () => undefined, close: () => undefined };
   };
   const link = linkTo(['this node'], open, time);
-  const error = await failure(time.until(link.call(QUERY)));
+  const error = await failure(time.until(link.call(query(time))));
   assert.equal(error.code, 'connection-lost');
   assert.ok(openedAt.length > 5 && openedAt.length < 50, `${openedAt.length} connections`);
   link.close();
@@ -67,7 +67,7 @@ test('[API-22] the other endpoints are tried meanwhile', async () => {
     };
   };
   const link = linkTo(['a', 'b', 'c'], open, time);
-  const { response } = await time.until(link.call(QUERY));
+  const { response } = await time.until(link.call(query(time)));
   assert.equal(response.type, 'ok');
   assert.ok(opened <= 3, `${opened} connections`);
   link.close();
@@ -98,7 +98,7 @@ test('[API-511] a node that responds late because it is busy gets more time', as
   const time = new VirtualTime();
   const { open, triedAt } = slowEndpoints(time, 3_000, true);
   const link = linkTo(['busy'], open, time);
-  const { response } = await time.until(link.call(QUERY));
+  const { response } = await time.until(link.call(query(time)));
   assert.equal(response.type, 'ok');
   assert.ok(triedAt.length <= 4, `${triedAt.length} attempts`);
   link.close();
@@ -108,7 +108,7 @@ test('[API-511] a machine that cannot be reached gets no more time', async () =>
   const time = new VirtualTime();
   const { open, triedAt } = slowEndpoints(time, 3_000, false);
   const link = linkTo(['gone'], open, time);
-  assert.equal((await failure(time.until(link.call(QUERY)))).code, 'connection-lost');
+  assert.equal((await failure(time.until(link.call(query(time))))).code, 'connection-lost');
   assert.ok(triedAt.length > 6, `${triedAt.length} attempts`);
   link.close();
 });
@@ -117,7 +117,7 @@ test('[API-511] a client that stood still waits again for the response', async (
   const time = new VirtualTime();
   const { open, triedAt } = slowEndpoints(time, 600, false);
   const link = linkTo(['a'], open, time);
-  const called = link.call({ ...QUERY, timeoutMs: 60_000 });
+  const called = link.call(query(time, 60_000));
   // The response has arrived, but the timeout fires before it is read.
   time.stall(20_000);
   assert.equal((await time.until(called)).response.type, 'ok');

@@ -11,6 +11,7 @@ import { registrySettings } from '../../src/client/values/settings.ts';
 import { encodeCommand, type SessionId } from '../../src/registry/index.ts';
 import { BARE_HEADER } from '../../src/registry/schema/codec/command.ts';
 import { failure, harness } from './support/harness.ts';
+import { fixedDeadline } from '../../src/client/time/call-deadline.ts';
 
 for (const [rejection, code] of [
   ['no-leader', 'no-quorum'],
@@ -44,9 +45,10 @@ test('[API-540] a write without a number that is rejected at once is not applied
 test('a call that gets a retry-after is resent once, after that time', () => {
   const pauses: (number | undefined)[] = [];
   const host = { now: () => 0, again: (_call, _pause, ms) => void pauses.push(ms) } as CallHost;
-  const call = { request: { type: 'status' }, repeatable: true, timeoutMs: 1_000 } as const;
+  const deadline = fixedDeadline(host as never, 1_000);
+  const call = { request: { type: 'status' }, repeatable: true, deadline } as const;
   const outcome = { onResponse: () => assert.fail('answered'), failed: assert.fail };
-  const pending = new PendingCall(call, 1_000, host, outcome);
+  const pending = new PendingCall(call, 0, host, outcome);
   const error = { code: 'overloaded', message: '', outcome: 'not-applied', leader: '' } as const;
   pending.response({ type: 'error', id: 1, ...error, fields: { retryAfterMs: 300 } });
   assert.deepEqual(pauses, [300]);
@@ -54,7 +56,10 @@ test('a call that gets a retry-after is resent once, after that time', () => {
 
 test('a renewal is given up once all of its sessions have ended', () => {
   let signal!: AbortSignal;
-  const link = { call: (call: { signal: AbortSignal }) => new Promise(() => ({ signal } = call)) };
+  const link = {
+    call: (call: { deadline: { signal: AbortSignal } }) =>
+      new Promise(() => ({ signal } = call.deadline)),
+  };
   const session = { id: 1, deadlineMs: 1, renewing: () => {} };
   const request = new RenewalRequest([session, session] as never);
   void request.send({ link, environment: { now: () => 0 } } as never);
@@ -67,9 +72,10 @@ test('a renewal is given up once all of its sessions have ended', () => {
 test('a call is rejected at once if it would have to wait beyond its deadline', () => {
   const codes: string[] = [];
   const host = { now: () => 0, settled: () => {} } as unknown as CallHost;
-  const call = { request: { type: 'status' }, repeatable: true, timeoutMs: 300 } as const;
+  const deadline = fixedDeadline(host as never, 300);
+  const call = { request: { type: 'status' }, repeatable: true, deadline } as const;
   const failed = ({ code }: { code: string }): void => void codes.push(code);
-  const pending = new PendingCall(call, 300, host, { onResponse: () => assert.fail(), failed });
+  const pending = new PendingCall(call, 0, host, { onResponse: () => assert.fail(), failed });
   const error = { code: 'overloaded', message: '', outcome: 'not-applied', leader: '' } as const;
   pending.response({ type: 'error', id: 1, ...error, fields: { retryAfterMs: 300 } });
   pending.lost('it has ended already');

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError, op, type RegistryRecord, type Session } from '../../src/client/index.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
-import { encodeLeaseResponse } from '../../src/registry/index.ts';
 import { failure, harness } from './support/harness.ts';
 
 test('[SESS-50] a session is renewed in the background every third of its TTL', async () => {
@@ -288,20 +287,11 @@ test('[SM-167] a session is shown with its keys and time left, and not renewed',
   await time.advance(1_000);
   const page = await time.until(registry.session(session.id, { after: 'a', limit: 1 }));
   assert.deepEqual(page?.keyNames, ['b']);
-  assert.ok(page !== undefined && page.remainingMs! <= remainingMs - 1_000);
+  assert.ok(page !== undefined && page.remainingMs <= remainingMs - 1_000);
   await time.until(session.close());
   assert.equal(await time.until(registry.session(session.id)), undefined);
   const wrong = await failure(registry.session(-1));
   assert.equal(wrong.code, 'invalid-argument');
-});
-
-test('[SM-167] a leader of an earlier release does not report the time left', async () => {
-  const { time, cluster, registry } = harness();
-  const session = await time.until(registry.openSession({ ttl: '9s', keepAlive: false }));
-  // Leaders of earlier releases send this response.
-  cluster.leaseResponse = encodeLeaseResponse({ type: 'keepAlive', ttlMs: [] });
-  const shown = await time.until(registry.session(session.id));
-  assert.deepEqual([shown?.id, shown?.remainingMs], [session.id, undefined]);
 });
 
 test('[SM-160] one transaction puts keys that end with different sessions', async () => {

@@ -6,6 +6,7 @@ import { REQUEST_WINDOW } from '../../src/client/calls/call-window.ts';
 import { overloadError } from '../../src/client/calls/rejections.ts';
 import type { CallDeadline } from '../../src/client/time/call-deadline.ts';
 import { VirtualTime } from './support/virtual-time.ts';
+import { defaultDeadline } from './support/deadlines.ts';
 
 const STEP_MS = 20;
 const TIMEOUT_MS = 5_000;
@@ -17,23 +18,23 @@ function node(servedPerStep: number) {
   const tally = { served: 0, late: 0, rejected: 0 };
   const addClient = (callsPerStep: number, abortsAfterMs?: number) => {
     const gate = new CallGate(time, REQUEST_WINDOW, () => overloadError('timeout', 'call'));
-    const send = (deadline: CallDeadline) =>
+    const send = (deadline: CallDeadline, sentAtMs?: number) =>
       queue.push(() => {
         const isInTime = time.now() < deadline.deadlineMs && deadline.signal?.aborted !== true;
         tally[isInTime ? 'served' : 'late']++;
-        gate.leave(deadline);
+        gate.leave(deadline, sentAtMs);
       });
     clients.push(() => {
       const caller = abortsAfterMs === undefined ? undefined : new AbortController();
       if (caller) time.setTimer(abortsAfterMs!, () => caller.abort());
-      const deadline = {
-        deadlineMs: time.now() + TIMEOUT_MS,
-        timeoutMs: TIMEOUT_MS,
-        signal: caller?.signal,
-      };
+      const deadline = defaultDeadline(time, TIMEOUT_MS, caller?.signal);
       for (let i = 0; i < callsPerStep; i++) {
         if (gate.tryEnter()) send(deadline);
-        else gate.wait(deadline).then(send, () => tally.rejected++);
+        else
+          gate.wait(deadline).then(
+            (sentAtMs) => send(deadline, sentAtMs),
+            () => tally.rejected++,
+          );
       }
     });
   };

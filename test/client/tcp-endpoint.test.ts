@@ -15,7 +15,6 @@ import {
 } from '../../src/protocol/index.ts';
 import {
   acceptHello,
-  CLIENT_PROTOCOL_VERSION,
   encodeClientWelcome,
   encodeFrame,
   readHello,
@@ -66,10 +65,8 @@ function node(
   return (socket: Socket): void => {
     readHello(socket, {}, (result) => {
       if (result.type !== 'hello') return;
-      const clientProtocolVersion = CLIENT_PROTOCOL_VERSION;
       const names = { nodeId: 'n1', clusterName: 'mine', clusterId, leaderAddress };
-      const welcome = { ...names, clientProtocolVersion };
-      acceptHello(socket, result.hello, encodeClientWelcome(welcome));
+      acceptHello(socket, result.hello, encodeClientWelcome(names));
       receiveFrames(socket, result.decoder, {
         frame: ({ head }) => {
           const response = respond(decodeRequest(head), socket);
@@ -182,6 +179,32 @@ test('[API-128] a client stays with the first cluster that has a leader', async 
   assert.deepEqual(early, { reason: 'it has not joined a cluster yet', code: undefined });
 });
 
+const ADVICE = /upgrade nodes and clients to 0\.8\.0 first, or stop all nodes and upgrade them/;
+
+test('[LEVEL-3] a node of 0.1.0 is named as too old', async () => {
+  await using old = await listen((socket) => {
+    readHello(socket, {}, () => {
+      rejectHello(socket, UNKNOWN_HELLO, { code: 'wrong-version', reason: 'protocol version 4' });
+    });
+  });
+  const { reason, code } = await connectTo(old.address).closed;
+  assert.equal(code, 'wrong-version');
+  assert.match(reason, ADVICE);
+});
+
+test('[LEVEL-3] a node whose status has a release before 0.8.0 is named as too old', async () => {
+  const texts = { id: 'n1', address: '', role: 'leader', leader: '', leaderAddress: '', store: '' };
+  const names = { storeId: '', clusterName: 'mine', clusterId: '', unhealthy: '' };
+  const indexes = { term: 1, commitIndex: 1, appliedIndex: 1, snapshotIndex: 0, lastIndex: 1 };
+  const level = { release: '0.7.0', level: 7, newestLevel: 7, waitsFor: '' };
+  const status = { ...texts, ...names, ...indexes, revision: 1, members: [], level };
+  await using old = await listen(node(({ id }) => ({ type: 'status', id, status })));
+  await assert.rejects(connect({ endpoints: [old.address] }), {
+    code: 'wrong-version',
+    message: /^the node runs Holdfast 0\.7\.0, .*to 0\.8\.0 first, or stop all nodes/,
+  });
+});
+
 test('[API-72] a rejection, unreadable data and a loss end a channel with a reason', async () => {
   await using rejecting = await listen((socket) => {
     readHello(socket, {}, () => {
@@ -258,7 +281,7 @@ test('[API-141] a client survives a node that names an invalid leader address', 
 test('[API-140] a damaged welcome ends the connection', async () => {
   const dice = new VirtualTime(1);
   const names = { nodeId: 'n1', clusterName: 'mine', clusterId: '', leaderAddress: 'n2:1' };
-  const welcome = encodeClientWelcome({ ...names, clientProtocolVersion: CLIENT_PROTOCOL_VERSION });
+  const welcome = encodeClientWelcome(names);
   await using server = await listen((socket) => {
     readHello(socket, {}, (result) => {
       if (result.type !== 'hello') return;

@@ -149,8 +149,8 @@ test('[API-84] locks, default TTL and sessions apply in transactions', async () 
       .then(op.put('k', 'own'), op.put('e', '', { ephemeral: true, persist: true }))
       .commit(),
   );
-  assert.notEqual(results[0]?.expiresAt, undefined);
-  assert.equal(results[1]?.expiresAt, undefined);
+  assert.notEqual(results[0]?.untilClusterTime, undefined);
+  assert.equal(results[1]?.untilClusterTime, undefined);
   assert.ok((results[1]?.session ?? 0) > 0);
   await run(registry.close());
   assert.equal(await run(other.get('e')), undefined);

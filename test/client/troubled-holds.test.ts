@@ -42,7 +42,7 @@ test('[LOCK-184] a hold whose signal has aborted does not keep the lock', async 
   await time.advance(3_000);
   assert.equal(first.signal.reason?.code, 'denied');
   cluster.fateOf = () => SERVED;
-  const second = await time.until(registry.lock('k'));
+  const second = await time.until(registry.lock('k', { session: first.session }));
   await time.until(second.unlock());
   assert.deepEqual(await time.until(tokensOf(registry)), [first.token]);
   await time.advance(15_000);
@@ -58,9 +58,9 @@ test('[LOCK-184] the end of an aborted hold does not release a later one', async
   const byToken = () => registry.unlock('k', { session, token }, { timeout: 100 });
   await failing(one, { type: 'lost' }, byToken);
   const later = await time.until(running(registry, 'k', { session }));
-  await time.until(old.unlock());
+  assert.equal((await time.until(failure(old.unlock()))).code, 'not-held');
   await time.advance(1_000);
-  assert.deepEqual(await time.until(tokensOf(registry)), [token]);
+  assert.deepEqual(await time.until(tokensOf(registry)), [later.token]);
   await time.until(later.end());
   assert.deepEqual(await time.until(tokensOf(registry)), []);
 });
@@ -134,7 +134,8 @@ test('[LOCK-181] unlock by token leaves the key of acquire fenced', async () => 
 test('[LOCK-178] a put with lock takes a broken lock again only after a rejection', async () => {
   const { time, cluster, registry, another } = harness();
   cluster.raise();
-  const put = (value: string) => registry.put('k', value, { lock: true });
+  const session = await time.until(registry.openSession());
+  const put = (value: string) => registry.put('k', value, { session, lock: true });
   const { lock } = await time.until(put('first'));
   assert.deepEqual((await time.until(put('second'))).lock, lock);
   await time.until(another().breakLock('k', lock!.token, 'test'));

@@ -15,7 +15,7 @@ test('[API-1001] expire slides a TTL, and revives no key', async () => {
   }
   const slid = (await run(registry.get('login')))!;
   assert.deepEqual([slid.text(), slid.session, slid.version], ['ada', first.session, 4]);
-  assert.equal(slid.expiresAt, slid.time + 1000);
+  assert.equal(slid.untilClusterTime, slid.clusterTime + 1000);
   await time.advance(1000);
   assert.equal(await run(registry.expire('login', '1h')), false);
   assert.equal(await run(registry.get('login')), undefined);
@@ -56,16 +56,16 @@ test('[API-1002] with keepTtl, only a new key gets a TTL', async () => {
   const { registry, run } = raisedHarness({ defaultTtl: '1m' });
   const keepTtl = true;
   const owner = await run(registry.openSession());
-  const { expiresAt, ttlMs } = await run(registry.put('k', '1', { keepTtl }));
+  const { untilClusterTime: expiresAt, ttlMs } = await run(registry.put('k', '1', { keepTtl }));
   assert.equal(ttlMs, 60_000);
   const later = [
     await run(registry.put('k', '2', { keepTtl, ttl: '1h' })),
     (await run(registry.compareAndSwap('k', '2', '3', { keepTtl }))).record,
     (await run(registry.compareAndSwap('k', '3', '4', { keepTtl, owner }))).record,
   ];
-  for (const record of later) assert.equal(record?.expiresAt, expiresAt);
+  for (const record of later) assert.equal(record?.untilClusterTime, expiresAt);
   await run(registry.persist('k'));
-  assert.equal((await run(registry.put('k', '5', { keepTtl }))).expiresAt, undefined);
+  assert.equal((await run(registry.put('k', '5', { keepTtl }))).untilClusterTime, undefined);
 });
 
 for (const level of [2, 6, undefined]) {
@@ -177,9 +177,7 @@ test('[API-1006] expire and update need no new level', async () => {
   assert.ok(Math.abs(updated.ttlMs! - 58_000) < 50);
 });
 
-test('[API-1007] no builder of operations drops an argument in silence', (t) => {
-  const warnings: string[] = [];
-  t.mock.method(process, 'emitWarning', (text: string) => void warnings.push(text));
+test('[API-1007] no builder of operations drops an argument in silence', () => {
   assert.equal(['a', 'b'].map(op.delete).length, 2);
   const valid: Record<keyof typeof op, unknown[]> = {
     put: ['k', 'v', {}],
@@ -195,21 +193,23 @@ test('[API-1007] no builder of operations drops an argument in silence', (t) => 
   };
   for (const [name, args] of Object.entries(valid)) {
     const build = Reflect.get(op, name);
-    const expected = build(...args).encode(0);
-    assert.equal(warnings.length, 0, name);
-    assert.deepEqual(build(...args, { ttl: '1s' }).encode(0), expected);
-    build(...args, 'again');
-    assert.match(warnings.pop()!, new RegExp(`^op.${name}\\(.* ignores further arguments`));
+    build(...args, undefined);
+    const message = new RegExp(`^op.${name}\\(.* takes no further argument: build one`);
+    assert.throws(() => build(...args, { ttl: '1s' }), { code: 'invalid-argument', message });
   }
-  for (const [options, used, warning] of [
-    [{ persist: true, ttl: '1s' } as object, { ttl: '1s' }, /no option 'persist'/],
-    [{ ttl: 0 }, {}, /sets no TTL, since ttl is 0/],
+  for (const [options, message] of [
+    [{ persist: true, ttl: '1s' }, /no option 'persist'/],
+    [{ ttl: 0 }, /ttl is 0/],
+    ['1s', /takes an object of options/],
   ] as const) {
-    assert.deepEqual(op.increment('k', 1, options).encode(0), op.increment('k', 1, used).encode(0));
-    assert.match(warnings.pop()!, warning);
+    const build = () => op.increment('k', 1, options as never);
+    assert.throws(build, { code: 'invalid-argument', message });
   }
   assert.throws(() => op.increment('k', { ttl: '1s' } as never), /increment\(key, 1, options\)/);
-  op.count({ consistency: 'local' });
-  assert.match(warnings.pop()!, /op.count ignores the option consistency/);
-  assert.deepEqual(warnings, []);
+  const callOptions = { consistency: 'local', timeout: '1s', signal: new AbortController().signal };
+  for (const [option, value] of Object.entries(callOptions)) {
+    const message = new RegExp(`has no option '${option}': .* commit takes`);
+    assert.throws(() => op.list({ [option]: value }), { code: 'invalid-argument', message });
+    assert.throws(() => op.count({ [option]: value }), { code: 'invalid-argument', message });
+  }
 });

@@ -26,7 +26,7 @@ test('[API-95] a typed registry puts and reads values of its type', async () => 
   const typed = registry.as(users);
   const put = await time.until(typed.put('users/1', ada, { ttl: '1h' }));
   assert.deepEqual(put.data, ada);
-  assert.notEqual(put.record.expiresAt, undefined);
+  assert.notEqual(put.record.untilClusterTime, undefined);
   const read = await time.until(typed.get('users/1'));
   assert.deepEqual([read?.key, read?.data.name, read?.data], ['users/1', 'Ada', ada]);
   assert.equal(read?.data, read?.data, 'decoded once');

@@ -12,8 +12,16 @@ function raised(): Harness {
   return rig;
 }
 
+/** Each put after the first names the session that holds the lock. */
+const holders = new WeakMap<Registry, { session: number }>();
+
 function putLock(registry: Registry, value: string): ReturnType<Registry['put']> {
-  return registry.put('k', value, { lock: true });
+  const put = registry.put('k', value, { ...holders.get(registry), lock: true });
+  put.then(
+    ({ lock }) => holders.set(registry, { session: lock!.session }),
+    () => undefined,
+  );
+  return put;
 }
 
 async function tokensOf({ time, registry }: Harness): Promise<number[]> {
@@ -67,11 +75,13 @@ for (const [level, start] of Object.entries({ first: harness, newest: raised }))
   test(`[LOCK-188] only a delivered rejection lifts a fence at the ${level} level`, async () => {
     for (const [kind, write] of Object.entries(WRITES)) {
       const rig = start();
-      const { time, cluster, registry } = rig;
-      await time.until(putLock(registry, 'first'));
-      cluster.fateOf = ({ type }) => ({ type: type === 'leaderQuery' ? 'lost' : 'served' });
-      await time.advance(16_000);
-      cluster.fateOf = () => ({ type: 'served' });
+      const { time, registry, another } = rig;
+      const { lock } = await time.until(putLock(registry, 'first'));
+      // The signal of this hold lets the client know of the break.
+      const watched = await time.until(registry.lock('k', { session: lock!.session }));
+      await time.until(another().breakLock('k', lock!.token, 'test'));
+      await time.advance(1_000);
+      await time.until(Promise.resolve(watched[Symbol.asyncDispose]()));
       await nextHolderWrites(rig);
       const first = failure(write(registry));
       const later = [0, 1, 50].map((count) =>
@@ -79,7 +89,7 @@ for (const [level, start] of Object.entries({ first: harness, newest: raised }))
       );
       const again = first.then(() => putLock(registry, 'again'));
       for (const { code } of await time.until(Promise.all([first, ...later]))) {
-        assert.equal(code, 'session-expired', kind);
+        assert.equal(code, 'not-held', kind);
       }
       assert.equal((await time.until(again)).text(), 'again', kind);
     }

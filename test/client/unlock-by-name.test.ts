@@ -3,12 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codecs, type Registry } from '../../src/client/index.ts';
 import { failure, harness, type Harness } from './support/harness.ts';
-import { HOLDS_IN_SESSION, HOLDS_WITH_SESSION, running } from './support/holds.ts';
+import { HOLDS_IN_SESSION, HOLDS_WITH_SESSION, inOwnSession, running } from './support/holds.ts';
 
+const LOCKING = { lock: true, ephemeral: true };
 const OWN_HOLDS: Record<string, (registry: Registry) => Promise<unknown>> = {
   lock: (registry) => registry.lock('k'),
-  'a put': (registry) => registry.put('k', 'v', { lock: true }),
-  'a typed put': (registry) => registry.as(codecs.json).put('k', 1, { lock: true }),
+  'a put': (registry) => registry.put('k', 'v', LOCKING),
+  'a typed put': (registry) => registry.as(codecs.json).put('k', 1, LOCKING),
 };
 
 function raised(): Harness {
@@ -68,14 +69,15 @@ for (const [kind, take] of Object.entries(OWN_HOLDS)) {
     });
   }
 
-  test(`[LOCK-212] a failed unlock after ${kind} can be repeated`, async () => {
+  test(`[LOCK-212] an unlock after ${kind} resolves in an outage, and goes on`, async () => {
     const rig = raised();
     const { time, cluster, registry } = rig;
     await time.until(take(registry));
     cluster.fateOf = ({ type }) => ({ type: type === 'propose' ? 'lost' : 'served' });
-    assert.equal((await time.until(failure(registry.unlock('k')))).outcome, 'unknown');
-    cluster.fateOf = () => ({ type: 'served' });
     await time.until(registry.unlock('k'));
+    await assertNotHeld(rig);
+    cluster.fateOf = () => ({ type: 'served' });
+    await time.advance(10_000);
     assert.equal(await isLocked(rig), false);
   });
 
@@ -98,8 +100,9 @@ for (const [kind, take] of Object.entries(OWN_HOLDS)) {
 test('[LOCK-212] each lock needs one unlock, and all puts need one together', async () => {
   const rig = raised();
   const { time, registry } = rig;
-  const takes = [...Object.values(OWN_HOLDS), OWN_HOLDS['lock']!];
-  await time.until(Promise.all(takes.map((take) => take(registry))));
+  const own = await time.until(inOwnSession(registry));
+  const put = () => registry.put('k', 'v', { ...own, lock: true });
+  await time.until(Promise.all([registry.lock('k', own), put(), put(), registry.lock('k', own)]));
   await time.until(Promise.all([registry.unlock('k'), registry.unlock('k')]));
   assert.equal(await isLocked(rig), true);
   await time.until(registry.unlock('k'));
@@ -110,7 +113,7 @@ test('[LOCK-212] an inner pair leaves the hold of an outer handle', async () => 
   const rig = raised();
   const { time, registry } = rig;
   const outer = await time.until(registry.lock('k'));
-  await time.until(registry.lock('k'));
+  await time.until(registry.lock('k', { session: outer.session }));
   await time.until(registry.unlock(new TextEncoder().encode('k')));
   assert.equal(await isLocked(rig), true);
   await time.until(outer.unlock());

@@ -8,6 +8,7 @@ import { Sequencer } from '../../src/client/calls/write-sequencer.ts';
 import type { SessionId } from '../../src/registry/index.ts';
 import { failure } from './support/harness.ts';
 import { callsOver } from './support/calls.ts';
+import { fixedDeadline } from '../../src/client/time/call-deadline.ts';
 
 /** A link that responds to every request with the same bytes. */
 function responding(payload: Uint8Array): Link {
@@ -29,7 +30,7 @@ function responding(payload: Uint8Array): Link {
 test('[API-124] an unreadable response is a distinct error, with the right outcome', async () => {
   const calls = callsOver(responding(new Uint8Array([255, 1, 2])), systemClientEnvironment);
   const { requestTimeoutMs } = registrySettings({});
-  const deadline = { deadlineMs: performance.now() + requestTimeoutMs, signal: undefined };
+  const deadline = fixedDeadline(systemClientEnvironment, requestTimeoutMs);
   const read = await failure(calls.query({ type: 'stats' }, 'linearizable', deadline));
   assert.equal(read.code, 'wrong-version');
   assert.equal(read.outcome, 'not-applied');
@@ -49,7 +50,7 @@ test('[API-125] the number of a write that could not be sent is settled', async 
   const calls = callsOver(link, systemClientEnvironment);
   const sequencer = new Sequencer(2);
   const actor = { session: 1 as SessionId, sequencer, gone: () => undefined };
-  const deadline = { deadlineMs: performance.now() + 1000, signal: undefined };
+  const deadline = fixedDeadline(systemClientEnvironment, 1000);
   for (let number = 1; number <= 5; number++) {
     await assert.rejects(calls.proposeAs({ type: 'tick' }, actor, deadline), TypeError);
     assert.equal(sequencer.acknowledged, number);

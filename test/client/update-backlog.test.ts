@@ -1,12 +1,19 @@
 /** Updates of many keys, in front of a cluster that serves 200 swaps in a second. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { HoldfastError } from '../../src/client/index.ts';
+import type { HoldfastError, RegistryRecord } from '../../src/client/index.ts';
 import { MAX_PART_BYTES } from '../../src/registry/schema/index.ts';
 import { raisedHarness } from './support/harness.ts';
 
 /** It is too long to be batched. */
 const VALUE = new Uint8Array(MAX_PART_BYTES);
+/** An update that reads the revision shares no swap. */
+const alone =
+  <T>(change: (record?: RegistryRecord) => T) =>
+  (record?: RegistryRecord) => {
+    void record?.modRevision;
+    return change(record);
+  };
 const toEnd = ({ code, outcome }: HoldfastError) => `${code}, ${outcome}`;
 
 async function slowCluster() {
@@ -21,7 +28,7 @@ async function slowCluster() {
       functionMs === 0
         ? VALUE
         : new Promise<Uint8Array>((resolve) => time.setTimer(functionMs, () => resolve(VALUE)));
-    pending.push(registry.update(key, change).then(() => 'ok', toEnd));
+    pending.push(registry.update(key, alone(change)).then(() => 'ok', toEnd));
   };
   const ends = async () => [...new Set(await run(Promise.all(pending)))].toSorted();
   return { registry, time, run, pending, update, ends };
@@ -51,7 +58,13 @@ test('[LOAD-2] the slow rate of one key costs a burst on other keys no update', 
 
 test('[LOAD-2] the long queue of one key costs the callers of other keys no update', async () => {
   const { registry, time, run } = await slowCluster();
-  for (let i = 0; i < 1_000; i++) registry.update('busy', () => VALUE).catch(() => undefined);
+  for (let i = 0; i < 1_000; i++)
+    registry
+      .update(
+        'busy',
+        alone(() => VALUE),
+      )
+      .catch(() => undefined);
   const untilMs = time.now() + 8_000;
   const caller = async (_: unknown, at: number) => {
     while (time.now() < untilMs) await registry.update(`key/${at}`, () => VALUE);

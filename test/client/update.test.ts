@@ -7,6 +7,13 @@ import { levelForCommand } from '../../src/registry/schema/index.ts';
 import { failure, raisedHarness } from './support/harness.ts';
 
 const addOne = (record?: RegistryRecord): number => Number(record?.text() ?? 0) + 1;
+/** An update that reads the revision shares no swap. */
+const alone =
+  <T>(change: (record?: RegistryRecord) => T) =>
+  (record?: RegistryRecord) => {
+    void record?.modRevision;
+    return change(record);
+  };
 const hang = (): Promise<never> => new Promise(() => {});
 
 test('[API-1004] 100 updates at once take 100 attempts, in the order of their calls', async () => {
@@ -26,7 +33,7 @@ test('[API-1004] 100 updates at once take 100 attempts, in the order of their ca
 
 test('[API-1004] a busy client loses no update of another, and does not starve it', async () => {
   const { registry, another, run, time } = raisedHarness();
-  const busy = Promise.all(Array.from({ length: 200 }, () => registry.update('n', addOne)));
+  const busy = Promise.all(Array.from({ length: 200 }, () => registry.update('n', alone(addOne))));
   await time.advance(21);
   const other = another();
   const sums = await run(Promise.all(Array.from({ length: 10 }, () => other.update('n', addOne))));
@@ -40,7 +47,10 @@ test('[API-1004] an update keeps TTL and session; only a new key gets its option
   for (const options of [{ ttl: '1h' }, { persist: true }, { ephemeral: true }]) {
     const before = await run(another().put('k', '1', options));
     const after = await run(registry.update('k', addOne, { ttl: '5s' }));
-    assert.deepEqual([after.expiresAt, after.session], [before.expiresAt, before.session]);
+    assert.deepEqual(
+      [after.untilClusterTime, after.session],
+      [before.untilClusterTime, before.session],
+    );
   }
   assert.equal((await run(registry.update('a', addOne))).ttlMs, 60_000);
   assert.equal((await run(registry.update('b', addOne, { ttl: '5s' }))).ttlMs, 5000);
@@ -206,7 +216,7 @@ test('[LOAD-2] a burst of updates of one key may outlast the default timeout', a
   const { registry, cluster, time, run } = raisedHarness();
   cluster.latencyMs = () => 20;
   const records = await run(
-    Promise.all(Array.from({ length: 150 }, () => registry.update('n', addOne))),
+    Promise.all(Array.from({ length: 150 }, () => registry.update('n', alone(addOne)))),
   );
   assert.equal(records.at(-1)?.text(), '150');
   assert.ok(time.now() > 8_000, `${time.now()}`);
@@ -225,7 +235,7 @@ test('[LOAD-1] a lasting flood of updates leaves a short backlog', async () => {
   cluster.latencyMs = () => 20;
   const updates: Promise<unknown>[] = [];
   for (; time.now() < 20_000; await time.advance(20))
-    updates.push(registry.update('n', addOne).catch(({ outcome }) => outcome));
+    updates.push(registry.update('n', alone(addOne)).catch(({ outcome }) => outcome));
   assert.ok(!(await run(Promise.all(updates))).includes('unknown'));
   assert.ok(time.now() < 22_000, `${time.now()}`);
 });

@@ -10,6 +10,7 @@ import { Verify, type VerifyHost } from '../../src/client/verify/verify.ts';
 import type { StatusReport } from '../../src/protocol/index.ts';
 import type { Revision, TreeResponse } from '../../src/registry/index.ts';
 import { VirtualTime } from './support/virtual-time.ts';
+import { fixedDeadline } from '../../src/client/time/call-deadline.ts';
 
 /** The responses of the trees' lock and of three members. */
 interface Script {
@@ -75,7 +76,7 @@ function run(script: Script): Promise<Verification> {
     quick: false,
     maxDifferences: 10,
     values: false,
-    deadline: { deadlineMs: time.now() + 60_000, signal: undefined },
+    deadline: fixedDeadline(time, 60_000),
     progress: () => undefined,
   });
   return time.until(verify.run());
@@ -180,7 +181,7 @@ test('[TREE-46] trees locked by another session are reported as locked', async (
       quick: true,
       maxDifferences: 10,
       values: false,
-      deadline: { deadlineMs: time.now() + 60_000, signal: undefined },
+      deadline: fixedDeadline(time, 60_000),
       progress: () => undefined,
     },
   );

@@ -36,6 +36,19 @@ test('[API-30] a watch yields each write after its start once and in order', asy
   await watch.close();
 });
 
+test('[API-1031] writes wait for a new watch within their timeouts, until it fails', async () => {
+  const { time, cluster, registry } = harness();
+  let code = 'no-quorum';
+  cluster.fateOf = ({ type }) =>
+    type === 'watch' ? { type: 'refused', code } : { type: 'served' };
+  const watch = registry.watch({ prefix: 'w/' });
+  const late = await time.until(failure(registry.put('w/1', '', { timeout: 500 })));
+  assert.deepEqual([late.code, late.outcome], ['timeout', 'not-applied']);
+  code = 'overloaded';
+  await time.until(registry.put('w/2', ''));
+  assert.equal((await failure(watch.started)).code, 'overloaded');
+});
+
 test('[API-31] a watch may start in the past and continues into the present', async () => {
   const harnessed = harness();
   const { time, registry } = harnessed;

@@ -5,6 +5,7 @@ import { decodeCommand, encodeCommand } from '../../src/registry/index.ts';
 import { NO_SESSION } from '../../src/registry/schema/basics.ts';
 import type { FakeCluster } from './support/fake-cluster.ts';
 import { failure, harness, type Harness, type HarnessOptions } from './support/harness.ts';
+import { fixedDeadline } from '../../src/client/time/call-deadline.ts';
 
 /** A level at which a write can succeed while an earlier one has no result. */
 const UNORDERED = 4;
@@ -203,7 +204,7 @@ test('[API-540] a result that aborts a signal does not hide that a write was sen
   const request = { type: 'propose', command: encodeCommand(header, { type: 'tick' }) } as const;
   for (const signal of [undefined, controller.signal]) {
     link.begin(
-      { request, repeatable: true, joins: true, timeoutMs: 100, signal },
+      { request, repeatable: true, joins: true, deadline: fixedDeadline(time, 100, signal) },
       {
         onResponse: () => assert.fail('the response is held back'),
         failed: ({ outcome }) => {

@@ -7,6 +7,7 @@ import { BARE_HEADER, encodeCommand, type Revision } from '../../src/registry/sc
 import type { Fate } from './support/fake-cluster.ts';
 import { ADDRESSES, failure, harness } from './support/harness.ts';
 import type { Harness, HarnessOptions } from './support/harness.ts';
+import { fixedDeadline } from '../../src/client/time/call-deadline.ts';
 
 const SERVED: Fate = { type: 'served' };
 const REJECTED: Fate = { type: 'refused', code: 'no-leader' };
@@ -319,7 +320,7 @@ test('[LEVEL-48] a client sends ordered commands only from level 5 on', async ()
 test('[API-970] a client that has lost its connection still knows the level', async () => {
   const { time, cluster, link } = harness();
   cluster.raise();
-  const call = { repeatable: true, timeoutMs: 1_000, signal: undefined };
+  const call = { repeatable: true, deadline: fixedDeadline(time, 1_000) };
   await time.until(link.call({ ...call, request: { type: 'status' } }));
   for (const node of cluster.nodes.values()) node.goDown();
   await time.advance(100);

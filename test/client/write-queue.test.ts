@@ -4,19 +4,17 @@ import { test } from 'node:test';
 import { Outage } from '../../src/client/calls/rejections.ts';
 import { Place, WriteQueue, type QueuedWrite } from '../../src/client/calls/write-queue.ts';
 import type { ClientEnvironment } from '../../src/client/time/environment.ts';
+import { fixedDeadline } from '../../src/client/time/call-deadline.ts';
 
 /** The message of a write that waits beyond its deadline, behind another that is not ready. */
 function timeoutMessage(wasSent: boolean): string {
   let nowMs = 0;
-  const environment = { now: () => nowMs, setTimer: () => () => undefined };
-  const queue = new WriteQueue(
-    environment as unknown as ClientEnvironment,
-    async () => undefined,
-    new Outage(),
-  );
+  const clock = { now: () => nowMs, setTimer: () => () => undefined };
+  const environment = clock as unknown as ClientEnvironment;
+  const queue = new WriteQueue(environment, async () => undefined, new Outage());
   const errors: Error[] = [];
   const write = {
-    deadline: { deadlineMs: 100 },
+    deadline: fixedDeadline(environment, 100),
     prepare: () => true,
     send: () => undefined,
     giveUp: (error: Error) => errors.push(error),

@@ -51,10 +51,11 @@ test('[LOCK-197] names and lists of the wrong type are invalid arguments', async
   const { access } = registry;
   const calls: ((bad: never) => Promise<unknown>)[] = [
     (bad) => registry.authors(bad),
+    (bad) => registry.grantDates(bad),
     (bad) => access.ownersOf(bad),
     (bad) => access.authorsOf(bad),
     (bad) => access.addUser('ann', { roles: bad }),
-    (bad) => access.close({ guestRoles: bad }),
+    (bad) => access.enableAuth({ guestRoles: bad }),
     (bad) => access.removeUser(bad),
     (bad) => access.removeRole(bad),
     (bad) => access.createToken(bad),

@@ -1,6 +1,6 @@
 /**
- * `npm run test:compat [-- PART ...]`: whether programs, commands and data of earlier releases
- * still work with this build. `-- --record RELEASE` keeps what this build does for later ones. See
+ * `npm run test:compat [-- PART ...]`: whether the programs of 0.8.0 and the data of every release
+ * work with this build. `-- --record RELEASE` keeps what this build does for later ones. See
  * README.md beside this file.
  */
 import { spawn } from 'node:child_process';
@@ -46,8 +46,6 @@ const parts = [
   ['api/services', 'api/services.mjs'],
   ['api/secrets-and-backups', 'api/secrets-and-backups.mjs'],
   ['api/express', 'api/express.mjs'],
-  ['api/doubtful-uses', 'api/doubtful-uses.mjs'],
-  ['cli/doubtful-uses', 'cli/doubtful-uses.mjs'],
   ['api/holds', 'api/holds.mjs'],
   ['api/job-defaults', 'api/job-defaults.mjs'],
   ['api/machines', 'api/machines.mjs'],

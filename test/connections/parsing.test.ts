@@ -25,7 +25,7 @@ test('[CONN-4] JSON beyond a bound never reaches the parser', (t) => {
   assert.deepEqual(parse('[[["[[\\",,,,,"]],2,3]'), [[['[[",,,,,']], 2, 3]);
 });
 
-test('[CONN-4] long whole numbers keep their digits, and all else is as in JSON.parse', () => {
+test('[CONN-4] long whole numbers keep their digits, all else is as in JSON.parse', async () => {
   const long = '[-1234567890123456789,0.1234567890123456,"1234567890123456",1234567890123456e1]';
   const expected = [
     '-1234567890123456789',
@@ -36,7 +36,7 @@ test('[CONN-4] long whole numbers keep their digits, and all else is as in JSON.
   assert.deepEqual(parse(long), expected);
   assert.throws(() => parse('[0123456789012345678]'), /not valid JSON/);
   const wide = { maxDepth: 1000, maxValues: 100_000 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json({ stringUnit: 'grapheme' }), (text) => {
       assert.deepEqual(parseBoundedJson(Buffer.from(text), wide), JSON.parse(text));
     }),

@@ -13,6 +13,8 @@ import { defaultSettings, Holdfast, MemoryLogStore } from '../../src/index.ts';
 
 type Variables = Readonly<Record<string, string>>;
 
+const SECRET = 's'.repeat(32);
+
 /** Throws unless `serve` starts with these variables and this file. */
 function check(environment: Variables, path?: string): void {
   const variables = fromEnvironment(environment, SETTING_NAMES, (name) =>
@@ -21,7 +23,13 @@ function check(environment: Variables, path?: string): void {
   const file =
     path === undefined ? new Map() : parseConfig(readFileSync(path, 'utf8'), path, SETTING_NAMES);
   const { values } = checkConfig([variables, file]);
-  Holdfast.check({ ...startOptions(values), store: new MemoryLogStore() });
+  const secret = environment['HOLDFAST_SECRET'] === undefined ? undefined : SECRET;
+  Holdfast.check({ ...startOptions(values), secret, store: new MemoryLogStore() });
+}
+
+/** The variables of a container in Kubernetes. Those that refer to other objects are 'x'. */
+function variablesOf({ env }: { env: readonly Variables[] }): Variables {
+  return Object.fromEntries(env.map(({ name, value = 'x' }) => [name, value]));
 }
 
 test('every YAML file in deploy parses', () => {
@@ -52,6 +60,7 @@ test('serve takes the settings of the containers in compose.yaml', () => {
   for (const id of ['a', 'b', 'c']) {
     const { environment = {} } = services[id] ?? {};
     assert.equal(environment['HOLDFAST_ID'], id);
+    assert.match(environment['HOLDFAST_SECRET']!, /^\$\{HOLDFAST_SECRET:\?/, 'it has no default');
     check(environment, 'deploy/docker/node.yaml');
   }
 });
@@ -65,7 +74,26 @@ test('serve takes the settings of the pods', () => {
   assert.deepEqual(Object.keys(peers), ids);
   for (const id of ids) {
     assert.equal(peers[id], `${id}.${serviceName}.holdfast.svc:7400`);
-    check({ HOLDFAST_ID: id }, path);
+    check({ ...variablesOf(set.spec.template.spec.containers[0]), HOLDFAST_ID: id }, path);
+  }
+});
+
+test('[SECRET-1403] no shipped file opens a node or its metrics', () => {
+  const paths = readdirSync('deploy', { recursive: true, encoding: 'utf8' });
+  for (const path of paths.filter((one) => /\.\w+$|Dockerfile$/.test(one)))
+    assert.doesNotMatch(readFileSync(join('deploy', path), 'utf8'), /insecure|public.metrics/i);
+  for (const path of ['deploy/docker/node.yaml', 'deploy/kubernetes/node.yaml']) {
+    const own = { HOLDFAST_ID: 'a', HOLDFAST_PEERS: 'a=a:7400' };
+    assert.throws(() => check(own, path), /beyond loopback/);
+  }
+});
+
+test('[SECRET-1403] the pods and their backups use the Secret that the manual makes', () => {
+  const page = readFileSync('docs/operators/how-to/kubernetes.md', 'utf8');
+  for (const path of ['statefulset.yaml', 'backup/backup.yaml']) {
+    const text = readFileSync(join('deploy/kubernetes', path), 'utf8');
+    const [, name, key] = /HOLDFAST_SECRET\s+valueFrom:\s+.*name: (\S+), key: (\w+)/.exec(text)!;
+    assert.ok(page.includes(`create secret generic ${name} --from-literal=${key}=`), path);
   }
 });
 
@@ -79,7 +107,11 @@ test('[NODE-88] each supervisor waits as long as it allows its nodes to stop', (
     const text = readFileSync(join('deploy', path), 'utf8');
     const [, reported = ''] = /HOLDFAST_STOP_TIMEOUT_MS(?:=|: '|\s+value: ')(\d+)/.exec(text) ?? [];
     assert.equal(Number(reported), 1000 * Number(grace.exec(text)?.[1]), path);
-    check({ HOLDFAST_ID: 'a', HOLDFAST_LISTEN: 'a:7400', HOLDFAST_STOP_TIMEOUT_MS: reported });
+    check({
+      HOLDFAST_ID: 'a',
+      HOLDFAST_LISTEN: 'localhost:7400',
+      HOLDFAST_STOP_TIMEOUT_MS: reported,
+    });
   }
 });
 
@@ -88,29 +120,30 @@ const objectsIn = (name: string) =>
     one.toJS(),
   );
 
-test('[REPLICA-56] the Deployment finds pods that are not ready, and lets them hand over', () => {
-  const [{ spec }] = objectsIn('deployment');
+test('[REPLICA-56] the StatefulSet claims volumes, and finds pods that are not ready', () => {
+  const [{ spec }] = objectsIn('statefulset');
   const { containers, terminationGracePeriodSeconds } = spec.template.spec;
-  const [{ env, lifecycle }] = containers;
-  const variables: Variables = Object.fromEntries(
-    env.map(({ name, value = 'x' }: Variables) => [name, value]),
-  );
+  const [{ env, lifecycle, volumeMounts }] = containers;
+  const variables = variablesOf({ env });
   check(variables);
   const headless = objectsIn('services').find((one) => one.spec.clusterIP === 'None');
   const { metadata, spec: service } = headless;
   assert.equal(variables['HOLDFAST_DISCOVER'], `dns:${metadata.name}:${service.ports[0].port}`);
   assert.equal(service.publishNotReadyAddresses, true);
   assert.deepEqual(service.selector, spec.template.metadata.labels);
-  // Pods from before Holdfast have the labels of the Deployment's selector.
+  // Pods from before Holdfast have the labels of the workload's selector.
   assert.notDeepEqual(service.selector, spec.selector.matchLabels);
   assert.ok(variables['HOLDFAST_CLUSTER']);
-  assert.ok(2 * spec.minReadySeconds >= defaultSettings.voteDelayMs / 1000);
   const secret = env.find(({ name }: Variables) => name === 'HOLDFAST_SECRET');
   const { name: object, key } = secret.valueFrom.secretKeyRef;
   const page = readFileSync('docs/operators/how-to/deploy-replicas.md', 'utf8');
   assert.ok(page.includes(`kubectl create secret generic ${object} --from-literal=${key}=`));
   assert.ok(page.includes(`Holdfast.service('${variables['HOLDFAST_CLUSTER']}')`));
-  assert.equal(spec.strategy.rollingUpdate.maxUnavailable, 0);
+  assert.equal(spec.podManagementPolicy, 'Parallel');
+  assert.equal(spec.serviceName, metadata.name);
+  const [claim] = spec.volumeClaimTemplates;
+  const { mountPath } = volumeMounts.find(({ name }: Variables) => name === claim.metadata.name);
+  assert.ok(variables['HOLDFAST_DATA']!.startsWith(`${mountPath}/`));
   const stopSeconds = 20 + defaultSettings.stopTimeoutMs! / 1000;
   assert.ok(terminationGracePeriodSeconds > lifecycle.preStop.sleep.seconds + stopSeconds);
 });

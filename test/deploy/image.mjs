@@ -3,7 +3,6 @@
  * of this machine in place of its base image, and its commands run there, as they stand.
  */
 import { spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -52,7 +51,6 @@ function newStage(directory) {
     'root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/:/bin/sh\n',
   );
   writeFileSync(join(root, 'etc/group'), 'root:x:0:\nnode:x:1000:\n');
-  lendDriver(root);
   run('mount', ['--rbind', '/dev', join(root, 'dev')]);
   run('mount', ['-t', 'proc', 'proc', join(root, 'proc')]);
   run('mount', ['-t', 'tmpfs', '-o', 'mode=1777', 'tmpfs', join(root, 'tmp')]);
@@ -109,19 +107,4 @@ export function run(command, options, settings = {}) {
   const { status, error } = spawnSync(command, options, { stdio: 'inherit', ...settings });
   if (status === 0) return;
   throw new Error(`${command} ${options.join(' ')}: ${error?.message ?? `exit code ${status}`}`);
-}
-
-/**
- * Lets `npm install` in a stage find the driver that this checkout has compiled, in place of the
- * one that it would download. Compiling it anew takes minutes.
- */
-function lendDriver(root) {
-  const { version } = JSON.parse(readFileSync('node_modules/better-sqlite3/package.json', 'utf8'));
-  const file = `better-sqlite3-v${version}-node-v${process.versions.modules}-linux-${process.arch}.tar.gz`;
-  const url = `https://github.com/WiseLibs/better-sqlite3/releases/download/v${version}/${file}`;
-  const mark = createHash('sha512').update(url).digest('hex').slice(0, 6);
-  const folder = join(root, 'root/.npm/_prebuilds');
-  mkdirSync(folder, { recursive: true });
-  const driver = 'build/Release/better_sqlite3.node';
-  run('tar', ['czf', join(folder, `${mark}-${file}`), '-C', 'node_modules/better-sqlite3', driver]);
 }

@@ -3,7 +3,7 @@
  * finds misspelt fields, which a check by schema lets pass.
  */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
@@ -64,8 +64,13 @@ function declaration({ path, isPatch, object }, i) {
   const type = isPatch ? `Part<I${i}>` : `I${i}`;
   return `// ${path}
 import type { I${kind} as I${i} } from '${module}/${kind}';
-export const object${i}: ${type} = ${JSON.stringify(object, undefined, 2)};`;
+export const object${i}: ${type} = ${JSON.stringify(object, withoutDirectives, 2)};`;
 }
+
+/** `$patch` instructs kustomize, and is no field. */
+const withoutDirectives = (name, value) => (name === '$patch' ? undefined : value);
+
+const kustomize = (folder) => execFileSync('kubectl', ['kustomize', folder], { encoding: 'utf8' });
 
 /** Puts the objects together as `kubectl apply -k` does, with all components. */
 function render(folder) {
@@ -77,7 +82,7 @@ function render(folder) {
   cpSync(FROM, copy, { recursive: true });
   const path = join(copy, 'kustomization.yaml');
   writeFileSync(path, readFileSync(path, 'utf8').replaceAll(/^( +)# - /gm, '$1- '));
-  for (const one of [FROM, copy, EMBEDDED])
-    run('kubectl', ['kustomize', one], { stdio: ['ignore', 'ignore', 'inherit'] });
+  for (const one of [FROM, EMBEDDED]) assert.match(kustomize(one), /HOLDFAST_SECRET/);
+  assert.doesNotMatch(kustomize(copy), /HOLDFAST_SECRET/, 'certificates replace the secret');
   console.log('kubectl puts the kustomization together, with and without its components');
 }

@@ -3,6 +3,7 @@
  * its own, which has nothing but loopback addresses. `main.mjs` starts it.
  */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { chownSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
@@ -15,6 +16,7 @@ import { run } from './image.mjs';
 const directory = resolve(process.argv[2]);
 const image = JSON.parse(readFileSync(join(directory, 'image.json'), 'utf8'));
 const [userId, groupId] = image.user.split(':').map(Number);
+const secret = randomBytes(32).toString('hex');
 const LONGEST_MS = 60_000;
 const PATIENCE = { withinMs: LONGEST_MS, everyMs: 100 };
 /** The default grace period of `docker stop`. */
@@ -26,8 +28,8 @@ writeFileSync(hosts, '');
 run('mount', ['--bind', hosts, '/etc/hosts']);
 
 const running = new Set();
-function start(settings) {
-  const container = new Container(image, settings);
+function start({ env, ...settings }) {
+  const container = new Container(image, { env: { HOLDFAST_SECRET: secret, ...env }, ...settings });
   running.add(container);
   return container;
 }
@@ -40,8 +42,8 @@ function volume() {
   return folder;
 }
 
-async function statusOf(address, path) {
-  const response = await fetch(`http://${address}:7401${path}`).catch(() => undefined);
+async function statusOf(address, path, headers = {}) {
+  const response = await fetch(`http://${address}:7401${path}`, { headers }).catch(() => undefined);
   return response?.status;
 }
 
@@ -54,6 +56,13 @@ async function stop(container) {
   running.delete(container);
   return Date.now() - began;
 }
+
+test('the image does not start without a secret', async () => {
+  const env = { HOLDFAST_ID: 'a', HOLDFAST_ADVERTISE: '127.0.0.1:7400', HOLDFAST_SECRET: '' };
+  const node = start({ env, mounts: [`${volume()}:/data`] });
+  assert.equal(await node.exited, 2, node.log);
+  assert.match(node.log, /HOLDFAST_SECRET/);
+});
 
 test('the image serves as process 1, without root and on a read-only root', async () => {
   const mounts = [`${volume()}:/data`];
@@ -71,6 +80,11 @@ test('the image serves as process 1, without root and on a read-only root', asyn
     const other = start({ command });
     assert.equal(await other.exited, 0, other.log);
   }
+  const token = start({ command: ['holdfast', 'metrics-token'] });
+  assert.equal(await token.exited, 0, token.log);
+  const authorization = `Bearer ${token.log.trim()}`;
+  assert.equal(await statusOf('127.0.0.1', '/metrics', { authorization }), 200);
+  assert.equal(await statusOf('127.0.0.1', '/metrics'), 401);
   await stop(node);
   const check = start({ command: image.healthcheck });
   assert.equal(await check.exited, 1, 'the health check finds out that no node answers');
@@ -168,7 +182,7 @@ test('pods whose names resolve late and whose addresses change lose no write', a
   for (const id of ids) await pods.ready(id);
 
   const endpoints = ids.map((id) => `${id}.holdfast-nodes.holdfast.svc:7400`);
-  const client = await connect({ endpoints, requestTimeout: LONGEST_MS });
+  const client = await connect({ endpoints, secret, requestTimeout: LONGEST_MS });
   const ending = new AbortController();
   const loaded = load(client.registry, ending.signal);
   // The order in which a StatefulSet replaces its pods.

@@ -19,6 +19,7 @@ declare global {
   const z: typeof import('zod').z;
   const readFile: typeof import('node:fs/promises').readFile;
   const Worker: typeof import('node:worker_threads').Worker;
+  type ByteStore = H.ByteStore;
   type KeyDifference = H.KeyDifference;
 
   const definition: typeof book, orders: typeof calls;

@@ -9,13 +9,9 @@ const MAX_README_WORDS = 1_100;
 
 /** The reference pages that are generated from the code, or compared with it by tests. */
 const FROM_CODE = /^docs\/reference\/(api|cli|configuration|errors|metrics)\b/;
-/** The pages that only lead from a path that released versions cite to the present ones. */
-const POINTERS = ['deployment', 'replicas', 'runbooks', 'security', 'upgrades'].map(
-  (name) => `docs/${name}.md`,
-);
-const OUTSIDE = /^docs\/(fault-testing\/|internals\/|releases\/|releasing\.md)/;
+const OUTSIDE = /^docs\/(fault-testing\/|internals\/|releasing\.md)/;
 
-const userPages = manualPages().filter((page) => !OUTSIDE.test(page) && !POINTERS.includes(page));
+const userPages = manualPages().filter((page) => !OUTSIDE.test(page));
 const written = userPages.filter((page) => !FROM_CODE.test(page));
 
 /** Counts what a reader sees, code included, but neither hidden comments nor mere punctuation. */
@@ -52,8 +48,4 @@ test('the contents link to every page for users', () => {
     pages.filter((page) => !linked.includes(page)),
     [],
   );
-});
-
-test('the pages at former paths are only pointers', () => {
-  for (const page of POINTERS) assert.ok(countWords([page]) < 200, page);
 });

@@ -44,6 +44,11 @@ export const CASES: readonly Case[] = [
   },
   { listing: ['how-to/locks', '.acquire('], handler: workAt(/console\.log.*/), ...ALONE },
   {
+    listing: ['how-to/locks', "lock('visits'"],
+    handler: workAt(/await registry\.put.*/),
+    ...ALONE,
+  },
+  {
     listing: ['how-to/locks', 'tokens'],
     handler: (text) => workAt(COMMENT)(text).replace("3']", '$&[id < 10 ? "slice" : "reverse"]()'),
     ...ALONE,
@@ -151,11 +156,7 @@ export const CASES: readonly Case[] = [
   },
   {
     listing: ['state-machines', 'box office'],
-    // Node.js 20 lacks `await using`.
-    handler: (text) => `const client = node;
-      ${text.replace(/await using(.*)/, 'const$1 try {')}
-      await work();
-      } finally { await lock[Symbol.asyncDispose](); }`,
+    handler: (text) => `const client = node; ${text} await work();`,
     result: '[await node.machine(seats).query(), await most()]',
     expected: [REQUESTS, 1],
   },

@@ -187,7 +187,8 @@ test('the copy of some keys outlives a compacted watch, and ends at a stop', asy
         await registry.compact((await registry.put('config/a', '2')).modRevision);
       }`,
     ),
-    `console.error = ({ code }) => console.log(code);
+    // A busy process also logs warnings there, as text.
+    `console.error = (error) => error instanceof Error && console.log(error.code);
     await registry.put('other', '');
     await follow('config/', (copy) => {
       console.log(copy.get('config/a'));

@@ -5,14 +5,6 @@ import { runInThisContext } from 'node:vm';
 import { simulate } from '../../jepsen-lite/index.ts';
 import { BODY } from './readme.ts';
 
-const README_OF_0_7 = `
-  await registry.lock('runs');
-  const record = await registry.get('runs');
-  const count = Number(record?.text() ?? 0) + 1;
-  await registry.put('runs', String(count), { ttl: '1h' });
-  await registry.persist('runs');
-  await registry.unlock('runs');`;
-
 /** Each client has two callers of this code. No two of them may print the same line. */
 async function warningsOf(code: string): Promise<string> {
   const handle = runInThisContext(`async (registry, console) => { ${code} }`);
@@ -38,10 +30,6 @@ async function warningsOf(code: string): Promise<string> {
 
 test("[KIT-790] the README's program passes without a warning", async () => {
   assert.equal(await warningsOf(BODY), '');
-});
-
-test('[KIT-790] the callers of its former program share a hold', async () => {
-  assert.match(await warningsOf(README_OF_0_7), /hold lock 'runs' at once/);
 });
 
 for (const call of ['lock', 'acquire']) {

@@ -71,13 +71,6 @@ test('a wrong name, option or type is reported with its page and line', async ()
   for (const [i, pattern] of wanted.entries()) assert.match(faults[i] ?? '', pattern);
 });
 
-test('JavaScript is what Node.js 20 can run', () => {
-  const faults = ofLanguage('js')
-    .filter(({ text }) => /^\s*await using /m.test(text))
-    .map(({ page, line }) => `${page}:${line}: 'await using' is for TypeScript`);
-  assert.deepEqual(faults, []);
-});
-
 test('every command line is one that its program takes', async () => {
   assert.deepEqual(await commandFaults(ofLanguage('sh')), []);
 });
@@ -98,7 +91,8 @@ test('programs of the manual that are run in one folder have separate data', () 
   for (const { page, line, text } of ofLanguage('js', 'text')) {
     if (page.startsWith('docs/reference/')) continue; // fragments, not run in sequence
     // A program that copies a store takes it `from` another program on purpose.
-    for (const [, path = ''] of text.matchAll(/(?<!from = )new \w+Store\(.*?['`](.+?)['`]/g)) {
+    const places = /(?:(?<!from = )new \w+Store\(.*?|\bdata: )['`]([^/].*?)['`]/g;
+    for (const [, path = ''] of text.matchAll(places)) {
       const location = path.replace('${id}', 'a');
       pagesOf.set(location, [...(pagesOf.get(location) ?? []), `${page}:${line}`]);
     }

@@ -24,7 +24,15 @@ before(async () => {
   endpoints = await freeAddresses(ids.length);
   const peers = Object.fromEntries(ids.map((id, i) => [id, endpoints[i]!]));
   nodes = await Promise.all(
-    ids.map((id) => Holdfast.start({ id, peers, store: new MemoryLogStore(), settings: SETTINGS })),
+    ids.map((id) =>
+      Holdfast.start({
+        id,
+        peers,
+        store: new MemoryLogStore(),
+        settings: SETTINGS,
+        insecure: true,
+      }),
+    ),
   );
   await until('users can be added', async () => {
     return await node()
@@ -34,7 +42,7 @@ before(async () => {
         () => false,
       );
   });
-  await node().registry.access.close();
+  await node().registry.access.enableAuth();
 });
 
 after(() => Promise.all(nodes.map((one) => one.stop())));

@@ -1,6 +1,7 @@
 /** No callback of the user runs in the async context of another request. */
 import assert from 'node:assert/strict';
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { AsyncLocalStorage, createHook } from 'node:async_hooks';
+import { once } from 'node:events';
 import { test } from 'node:test';
 import {
   defineStateMachine,
@@ -41,13 +42,15 @@ function onAbort(name: string, { signal }: { readonly signal: AbortSignal }): vo
 async function listen(node: HoldfastNode): Promise<void> {
   const { registry } = node;
   void node.machine(counter).effects(
-    (count, call) => {
+    async (count, call) => {
       note('handler');
       if (count === 2 && call.attempt === 2) note('second effect');
       // A context that one call enters must not reach the next.
       request.enterWith('other');
       if (call.attempt === 1) throw new Error('once more');
       onAbort('effect.signal', call);
+      // Only the signal of a running call aborts.
+      if (count === 2) await once(call.signal, 'abort');
     },
     { onError: () => note('onError'), retryDelay: () => Number(note('retryDelay')) },
   );
@@ -95,8 +98,8 @@ async function check(node: HoldfastNode, hasHooks: boolean): Promise<void> {
     [],
   );
   assert.deepEqual([...seen.get('handler')!], ['own']);
-  // A Worker runs `apply` on its own thread, and aborts no signal of a call that has ended.
-  assert.equal(seen.size, hasHooks ? 16 : 14, [...seen.keys()].join());
+  // A Worker runs `apply` on its own thread.
+  assert.equal(seen.size, hasHooks ? 16 : 15, [...seen.keys()].join());
 }
 
 test('[SM-905] callbacks of a node with fixed peers see no other request', async () => {
@@ -115,4 +118,15 @@ test('[SM-905] callbacks of a node in a Worker see no other request', async () =
   seen.clear();
   await using node = await Holdfast.start({ thread: nodeWorker(LONE), log });
   await check(node, false);
+});
+
+test('a leak detector such as that of Jest finds no open handle among the contexts', async (t) => {
+  const scopes: { hasRef?: () => boolean }[] = [];
+  const hook = createHook({
+    init: (_id, type, _trigger, scope) => void (type === 'Holdfast' && scopes.push(scope)),
+  }).enable();
+  t.after(() => hook.disable());
+  const node = await Holdfast.start({ ...LONE, store: new MemoryLogStore(), log });
+  await node.stop();
+  assert.deepEqual(new Set(scopes.map((scope) => scope.hasRef?.())), new Set([false]));
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, truncateSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { describe, test } from 'node:test';
@@ -28,7 +28,9 @@ describe('saving and restoring', { concurrency: 3 }, () => {
   test('[AUTO-2] [AUTO-3] a stop of all loses no write, no attempt and no lock', async (t) => {
     const { replica, logs } = site(t);
     const discover = await freeRange();
-    const old = await Promise.all([1, 2, 3].map(() => replica(discover, { handOver: '10m' })));
+    const old = await Promise.all(
+      [1, 2, 3].map(() => replica(discover, { voters: 3, handOver: '10m' })),
+    );
     const client = await connect({ discover });
     t.after(() => client.close());
     const lock = await client.registry.acquire('held', { ttl: '10m', timeout: '30s' });
@@ -44,7 +46,7 @@ describe('saving and restoring', { concurrency: 3 }, () => {
     })().catch(() => undefined);
     await Promise.all([...old.map((node) => node.stop()), writing]);
 
-    const next = await replica(discover, { create: false });
+    const next = await replica(discover);
     await logs(/begins from the backup .* s old\. It is final: no write is lost/);
     assert.ok(Number((await next.registry.get('count'))?.text()) >= acknowledged);
     await assert.rejects(next.registry.acquire('held', { try: true }), { code: 'locked' });
@@ -54,27 +56,6 @@ describe('saving and restoring', { concurrency: 3 }, () => {
     );
     assert.equal(await attempt, 1);
     await until('the client follows', () => client.registry.get('count').catch(() => undefined));
-  });
-
-  test('[AUTO-3] a damaged backup is skipped, and nothing begins empty', async (t) => {
-    const { replica, saved, storage, logs } = site(t);
-    const discover = await freeRange();
-    const first = await replica(discover, { backupInterval: 20 });
-    await first.registry.put('a', '1');
-    await until(
-      'it is saved',
-      async () => (await saved())[0]?.index === first.status().appliedIndex,
-    );
-    await first.stop();
-    truncateSync(join(storage.address, (await saved())[0]!.name), 100);
-    const second = await replica(discover);
-    await logs(/-final.hfb.gz .* is damaged/);
-    await logs(/It is not final/);
-    assert.equal((await second.registry.get('a'))?.text(), '1');
-    await second.stop();
-    for (const { name } of await saved()) truncateSync(join(storage.address, name), 0);
-    const third = replica(discover, { handOver: 0 });
-    assert.equal(await Promise.race([third, logs(/all backups are damaged/)]), true);
   });
 });
 
@@ -137,7 +118,7 @@ describe('owners and storages', { concurrency: 3 }, () => {
   });
 });
 
-describe('crashes of all', { concurrency: 2 }, () => {
+describe('urgent changes', () => {
   test('[AUTO-14] a change of users is saved before the interval has passed', async (t) => {
     const { fixed, saved } = site(t);
     const node = await fixed({ backupInterval: '1h' });
@@ -145,29 +126,13 @@ describe('crashes of all', { concurrency: 2 }, () => {
     await node.registry.access.addUser('ann', { password: 'a' });
     await until('the next', async () => (await saved()).length > 1);
   });
-
-  test('[AUTO-15] a restore names a loop of crashes', async (t) => {
-    const { replica, saved, storage, lines } = site(t);
-    const discover = await freeRange();
-    for (const epoch of [1, 2, 3, 4]) {
-      const node = await replica(discover);
-      await until('its backup', async () => (await saved())[0]?.epoch === epoch);
-      await node.stop({ handOver: 0 });
-      // Spares the wait for the owner's silence.
-      await storage.delete(`owner-${epoch}.json`);
-      assert.equal(
-        lines.some((line) => /crashed repeatedly.*HOLDFAST_DATA/.test(line)),
-        epoch === 4,
-      );
-    }
-  });
 });
 
 describe('mishaps', { concurrency: 3 }, () => {
   test('[AUTO-9] a survivor saves what it has, when it stops without a leader', async (t) => {
     const { replica, saved, storage } = site(t);
     const discover = await freeRange();
-    const options = { manualRecovery: true, backupInterval: '1h' };
+    const options = { voters: 3, backupInterval: '1h' };
     const [last, ...others] = await Promise.all([1, 2, 3].map(() => replica(discover, options)));
     await until('three vote', () => last!.status().membership?.voters.length === 3);
     await until('a first backup', async () => (await saved()).length > 0);

@@ -30,14 +30,14 @@ test('[AUTO-1] the rule keeps ten backups, and the last of 24 hours and of 30 da
   assert.deepEqual(outdated(catalogWith(kept)), []);
 });
 
-test('[AUTO-17] marks and yielded files are no backups, and are not thinned out', () => {
+test('[AUTO-17] marks of 0.8.0 and yielded files are no backups, and are not thinned out', () => {
   const yielded = Array.from({ length: 20 }, (_, i) => `yielded-2-0123456789ab-${20 - i}.hfb.gz`);
   const catalog = catalogWith(['quiet-2-0123456789ab-1', ...yielded.toReversed()]);
   assert.deepEqual(
     catalog.yielded.map(({ name }) => name),
     yielded,
   );
-  assert.deepEqual([catalog.marks.length, catalog.backups, outdated(catalog)], [1, [], []]);
+  assert.deepEqual([catalog.backups, outdated(catalog)], [[], []]);
 });
 
 test('[AUTO-4] a record keeps its fields, and a damaged one names nobody', () => {

@@ -1,13 +1,15 @@
 /** Previews, restored copies and stores of another kind of process, beside a storage of backups. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { describe, test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { catalogOf, type DirectoryStorage } from '../../src/backups/index.ts';
-import { FileLogStore, Holdfast, restoreBackup, type ServiceOptions } from '../../src/index.ts';
-import { freeRange } from '../support/ports.ts';
+import { FileLogStore, Holdfast, restoreBackup } from '../../src/index.ts';
+import type { HoldfastError, ServiceOptions } from '../../src/index.ts';
+import { freeAddresses, freeRange } from '../support/ports.ts';
 import { site, until } from './backup-site.ts';
 
 const ENTRY = new URL('../../src/index.js', import.meta.url).href;
@@ -39,14 +41,29 @@ async function yieldedOrder(t: TestContext, storage: DirectoryStorage): Promise<
   const { yielded } = catalogOf(await storage.list());
   assert.equal(yielded.length, 1);
   const restore = join(storage.address, yielded[0]!.name);
-  await using node = programs(t).service('reader', 'a', { backups: undefined, restore });
+  await using node = programs(t).service(`reader-${randomUUID()}`, 'a', {
+    backups: undefined,
+    restore,
+  });
   return (await node.registry.get('order'))?.text();
+}
+
+/** Resolves to the value of `adopts` in the error of a restored store's start. */
+async function adoptsAfter(start: Promise<unknown>): Promise<string> {
+  const { code, message } = (await start.then(
+    () => assert.fail('it has started'),
+    (error: unknown) => error,
+  )) as HoldfastError;
+  assert.equal(code, 'configuration-mismatch');
+  return /comes from a restore.*HOLDFAST_ADOPTS=(\w+)/.exec(message)![1]!;
 }
 
 const railway = (id: string) => ({
   RAILWAY_REPLICA_ID: id,
   RAILWAY_ENVIRONMENT_ID: id,
   HOLDFAST_DATA: id,
+  // The test's folders are on no volume.
+  HOLDFAST_MAY_LOSE_DATA: 'true',
 });
 
 describe('beside the backups of a service', { concurrency: true }, () => {
@@ -78,7 +95,7 @@ describe('beside the backups of a service', { concurrency: true }, () => {
     const drill = count({ HOLDFAST_DATA: 'b', HOLDFAST_RESTORE: join(common.backups, name) });
     const laptop = count({ HOLDFAST_DATA: 'c', NODE_ENV: 'development' });
     await Promise.all([
-      assert.rejects(drill, /still runs, and this process has `restore`/),
+      assert.rejects(drill, /backups has data that do not come from the backup in `restore`/),
       assert.rejects(laptop, /seems to run in development/),
     ]);
   });
@@ -101,10 +118,16 @@ describe('a store with another origin', { concurrency: true }, () => {
     const store = new FileLogStore({ path: join(root, 'restored') });
     const file = join(storage.address, name);
     await restoreBackup({ file, store, id: 'a', peers: { a: '127.0.0.1:0' } });
-    const copy = await fixed({ store, clusterName: 'drill', peers: { a: '127.0.0.1:0' } });
+    // Only a storage that is away lets it start.
+    const list = storage.list.bind(storage);
+    const back = Promise.withResolvers<void>();
+    storage.list = (signal) => back.promise.then(() => list(signal));
+    const peers = { a: '127.0.0.1:0' };
+    const copy = await fixed({ store, clusterName: 'drill', peers, backups: storage });
+    back.resolve();
     await source.registry.put('order', 'paid');
     await source.stop();
-    await logs(/belongs to another cluster/);
+    await logs(/belongs to another cluster.*comes from a restore.*HOLDFAST_ADOPTS=\w+/);
     assert.ok(copy.status().backups?.otherCluster);
     await using next = service('drill', 'b');
     await next.start();
@@ -113,8 +136,8 @@ describe('a store with another origin', { concurrency: true }, () => {
 
   test("[AUTO-24] one machine goes on from a replica's store only by a final backup", async (t) => {
     const { service, root, storage } = programs(t);
-    const discover = `${await freeRange()}?expect=1`;
-    const replica = service('former-replica', 'a', { discover, data: join(root, 'a') });
+    const discover = await freeRange();
+    const replica = service('former-replica', 'a', { discover, voters: 1, data: join(root, 'a') });
     await replica.start();
     await replica.registry.put('order', 'paid');
     await replica.stop();
@@ -157,8 +180,8 @@ describe('a store with another origin', { concurrency: true }, () => {
   });
 });
 
-describe('what looks like an intended restore or move', { concurrency: true }, () => {
-  test('[AUTO-27] a restore over a stopped service keeps its last backup', async (t) => {
+describe('a restore beside the backups of its source', { concurrency: true }, () => {
+  test('[AUTO-27] a restore needs `adopts`, and keeps the replaced backup', async (t) => {
     const { service, fixed, saved, storage, root, logs } = programs(t);
     const source = service('stopped', 'a');
     await source.start();
@@ -168,11 +191,60 @@ describe('what looks like an intended restore or move', { concurrency: true }, (
     const store = new FileLogStore({ path: join(root, 'restored') });
     const peers = { a: '127.0.0.1:0' };
     await restoreBackup({ file: join(storage.address, name), store, id: 'a', peers });
-    await fixed({ store, clusterName: 'stopped', peers });
+    const start = (more = {}) => fixed({ store, clusterName: 'stopped', peers, ...more });
+    const files = await storage.list();
+    const adopts = await adoptsAfter(start());
+    await (await start({ backups: undefined })).stop();
+    assert.equal(await adoptsAfter(start({ adopts: '0'.repeat(16) })), adopts);
+    assert.deepEqual(await storage.list(), files);
+    await start({ adopts });
     await logs(/replaces the one that has saved \S+-final.* kept as yielded-/);
     assert.equal(await yieldedOrder(t, storage), 'paid');
   });
 
+  test('[AUTO-27] three nodes adopt once, also if one fails in the bootstrap', async (t) => {
+    const { service, fixed, saved, storage, root } = programs(t);
+    const source = service('three', 'old');
+    await source.registry.put('order', 'paid');
+    await source.stop();
+    const [last] = await saved();
+    const file = join(storage.address, last!.name);
+    const [a, b, c] = await freeAddresses(3);
+    const peers = { a: a!, b: b!, c: c! };
+    const storeOf = (id: string) => new FileLogStore({ path: join(root, id) });
+    const start = (id: keyof typeof peers, adopts?: string, store = storeOf(id)) =>
+      fixed({ id, store, listen: peers[id], clusterName: 'three', peers, adopts });
+    for (const id of Object.keys(peers))
+      await restoreBackup({ file, store: storeOf(id), id, peers });
+    const adopts = await adoptsAfter(start('a'));
+    const two = Promise.all([start('a', adopts), start('b', adopts)]);
+    const failing = storeOf('c');
+    failing.saveSnapshot = () => two.then(() => assert.fail('the disk fails'));
+    await assert.rejects(start('c', adopts, failing), /the disk fails/);
+    await until('a later backup', async () => (await saved())[0]!.epoch > last!.epoch);
+    await (await start('c')).stop();
+    const late = await start('c');
+    assert.equal((await late.registry.get('order'))?.text(), 'paid');
+  });
+
+  test('[AUTO-22] a replica with `restore` does not begin from the backups', async (t) => {
+    const { service, replica, saved, storage, root } = programs(t);
+    const old = service('first', 'a', { backups: join(root, 'former') });
+    await old.registry.put('order', 'paid');
+    await old.stop();
+    const discover = await freeRange();
+    const options = { clusterName: 'first', restore: join(root, 'former') };
+    await (await replica(discover, options)).stop();
+    assert.equal((await saved())[0]?.isFinal, true);
+    const files = await storage.list();
+    await assert.rejects(replica(discover, options), /has `restore`.*remove `restore`/);
+    assert.deepEqual(await storage.list(), files);
+    const next = await replica(discover, { clusterName: 'first' });
+    assert.equal((await next.registry.get('order'))?.text(), 'paid');
+  });
+});
+
+describe('what looks like a move', () => {
   test('[AUTO-27] a volume is emptied for another machine only once it is saved', async (t) => {
     const { service, storage, logs } = programs(t);
     for (const [folder, order] of Object.entries({ a: 'paid', b: 'a test' })) {
@@ -183,25 +255,5 @@ describe('what looks like an intended restore or move', { concurrency: true }, (
     await back.start();
     await logs(/Its state is saved as \S+yielded-.*The store is emptied/);
     assert.equal(await yieldedOrder(t, storage), 'paid');
-  });
-
-  test('[AUTO-28] a start warns if a store with data makes it ignore `restore`', async (t) => {
-    const { service, common, lines, root } = programs(t);
-    const old = service('ignoring', 'a');
-    await old.registry.put('order', 'paid');
-    await old.stop();
-    const warnings = () => lines.filter((line) => /is ignored, since \S+ has data/.test(line));
-    const more = { backups: undefined, restore: common.backups };
-    const restored = service('ignoring', 'b', more);
-    await restored.start();
-    assert.deepEqual(warnings(), []);
-    const env = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: 'b', HOLDFAST_RESTORE: 'monday.hfb' };
-    const program = COUNT.replace('shop', 'ignoring');
-    const drill = await promisify(execFile)(process.execPath, ['-e', program], { cwd: root, env });
-    assert.match(drill.stderr, /is ignored, since \S+ has data/);
-    await restored.stop();
-    await using restarted = service('ignoring', 'b', more);
-    await restarted.start();
-    assert.equal(warnings().length, 1);
   });
 });

@@ -1,4 +1,5 @@
 /** The rows of the gate. Each condition in `gate.ts` and `standing.ts` decides at least one. */
+import { seedDigestOf } from '../../src/backups/catalog.ts';
 import type { Candidate } from '../../src/backups/gate.ts';
 import type { Look } from '../../src/backups/standing.ts';
 import { RECOVERED_SEED, withRecovery } from '../../src/base/index.ts';
@@ -19,10 +20,9 @@ const SUCCEEDED = storage([A, B], ['1-1-10', '2-2-99']);
 const log = (index = 20, clusterId = 'a', term = 1) => ({ clusterId, term, index });
 const as = (node: Candidate['node'], more = {}) => ({ node, log: log(), ...more });
 const peers = (some: object) => ({ peers: { ...WITHOUT_PEERS.peers, ...some } });
-const other = (more: object) => peers({ survivors: [{ log: log(30), isAhead: true, ...more }] });
-const [survivor, half] = [as('leaderless'), as('leaderless', { isHalf: true })];
-const won = (isFresh = true) => ({ claim: { id: 'mine', isFresh } });
-const disk = (more = {}) => as('closed', { mayRecover: false, ...more });
+const survivor = as('leaderless');
+const won = () => ({ claim: { id: 'mine', isFresh: true } });
+const disk = (more = {}) => as('closed', more);
 const PARENT = 'a'.repeat(12);
 const OF_PARENT = storage([{ ...A, clusterId: PARENT }], ['1-1-10-final']);
 
@@ -42,14 +42,14 @@ const OF_PRODUCTION = storage([{ ...A, ...inEnvironment('production') }], ['1-1-
 const TAKEN = storage([A, { ...B, ...inEnvironment('staging') }], ['1-1-10-final', '2-2-99']);
 const RANKED = storage([{ ...A, rank: 2 }], ['1-1-10-final']);
 const restored = { log: log(99, `${'b'.repeat(32)}-${'c'.repeat(16)}-z.${PARENT}-0`) };
+const FROM_NEWEST = { digest: seedDigestOf(OF_PARENT.backups[0]!), ancestors: [PARENT] };
 const RECOVERED = { ...B, clusterId: recovered(1).log.clusterId, parent: PARENT };
-const LEGACY = storage([{ ...A, ...OF_0_6 }], ['1-1-10']);
-const AFTER_LEGACY = storage([A, { ...B, ...OF_0_6 }], ['2-2-99']);
+/** The record of the cluster `PARENT` has been thinned out. */
+const OF_HEIR = storage([RECOVERED], ['1-2-99']);
+const unrecorded = { ...survivor, log: log(20, PARENT) };
 const COMMAND = { ...B, members: [], isEphemeral: true };
 const REVERT = { ...B, start: 'revert' };
 const BY_R1 = newClusterId('shop', new Map([['r1' as NodeId, 'store']]), undefined, 0);
-const manual = { mayRecover: false };
-const spare = { ...survivor, log: log(0), ...manual };
 const machine = (more = {}) => disk({ node: 'sealed', log: log(10), ...more });
 const running = (which: string) => peers({ running: which });
 const named = (name: string, index = 20) => ({
@@ -89,7 +89,14 @@ const OUTSIDERS: readonly Row[] = [
     'fail environment',
   ],
   ['a disk that has moved', OF_PRODUCTION, disk(inEnvironment('next')), 'resume'],
-  ['a drill', { ...STOPPED, hasChanged: true }, { copySign: 'drill' }, 'fail drill'],
+  ['a drill', STOPPED, { copySign: 'drill' }, 'fail drill'],
+  ['a drill after a crash', silent(15), { copySign: 'drill' }, 'fail drill'],
+  [
+    'a replica with `restore` that has not found its cluster yet',
+    { ...LIVING, hasChanged: true },
+    { copySign: 'drill' },
+    'wait owner',
+  ],
   ['a laptop', { ...STOPPED, hasChanged: true }, { copySign: 'development' }, 'fail development'],
   [
     'a second volume',
@@ -97,11 +104,18 @@ const OUTSIDERS: readonly Row[] = [
     { copySign: 'unsure' },
     'wait owner',
   ],
-  ['a restore after a stop', STOPPED, { copySign: 'drill' }, 'claim begin'],
+  [
+    'a laptop that has waited for a revert',
+    { ...storage([A, REVERT], ['2-2-99-final']), hasChanged: true },
+    { copySign: 'development' },
+    'claim begin',
+  ],
+  ['a laptop after a stop', STOPPED, { copySign: 'development' }, 'claim begin'],
+  ['a restore on an unused storage', NEW, { copySign: 'drill' }, 'claim begin'],
   [
     'its own claim',
     { ...storage([A, CLAIM], []), hasChanged: true },
-    { copySign: 'drill', ...won() },
+    { copySign: 'development', ...won() },
     'begin',
   ],
   ['a secret without NODE_ENV', RANKED, { mayTakeAnyRank: true }, 'claim begin'],
@@ -126,12 +140,47 @@ const OUTSIDERS: readonly Row[] = [
   ],
   ['a move to another platform', OF_PRODUCTION, inEnvironment('next', 'Render'), 'claim begin'],
   ['the upgrade from 0.7.0', STOPPED, inEnvironment('production'), 'claim begin'],
-  ["a person's restore", OF_PARENT, as('serving', restored), 'claim resume'],
+  ['a restored cluster', OF_PARENT, as('serving', restored), 'wait restored'],
+  ['a restored disk', OF_PARENT, disk(restored), 'fail restored'],
+  ['one that adopts a secret', OF_PARENT, disk({ ...restored, adopts: 's' }), 'fail restored'],
   [
-    'a drill beside its source',
-    { ...OF_PARENT, hasChanged: true },
+    'an intended restore',
+    OF_PARENT,
+    as('serving', { ...restored, adopts: PARENT }),
+    'claim resume',
+  ],
+  [
+    'one whose secret is lost too',
+    OF_PARENT,
+    as('serving', { ...restored, adopts: PARENT, secrets: ['t'] }),
+    'claim resume',
+  ],
+  [
+    'a restored cluster that has claimed the storage',
+    storage(
+      [
+        { ...A, clusterId: PARENT },
+        { ...A, ...restored.log, term: 0 },
+      ],
+      ['1-1-10-final'],
+    ),
     as('serving', restored),
-    'wait two-clusters',
+    'resume',
+  ],
+  [
+    'a start from the newest backup whose claim names another host',
+    storage(
+      [
+        { ...A, clusterId: PARENT },
+        { ...CLAIM, members: [] },
+      ],
+      ['1-1-10-final'],
+      20,
+    ),
+    as('sealed', {
+      log: log(99, newClusterId('shop', new Map([['m' as NodeId, 's']]), FROM_NEWEST, 1)),
+    }),
+    'claim resume',
   ],
   [
     'a recovery after earlier heartbeats',
@@ -149,30 +198,20 @@ const OUTDATED: readonly Row[] = [
     disk({ log: log(20, 'x'), ...running('other') }),
     'wait election',
   ],
-  [
-    'a follower whose leader outlasts 0.6.0',
-    AFTER_LEGACY,
-    { ...survivor, ...running('own') },
-    'wait election',
-  ],
+  ['a follower without a record', OF_HEIR, { ...unrecorded, ...running('own') }, 'wait election'],
   [
     'one that has not heard yet',
-    AFTER_LEGACY,
-    { ...survivor, ...running('unknown') },
+    OF_HEIR,
+    { ...unrecorded, ...running('unknown') },
     'wait election',
   ],
-  ['one without a leader', AFTER_LEGACY, survivor, 'yield saves discards'],
-  [
-    'a follower of a replaced leader',
-    SUCCEEDED,
-    { ...survivor, ...running('own') },
-    'yield saves discards',
-  ],
+  ['one without a leader', OF_HEIR, unrecorded, 'yield saves discards'],
+  ['a follower of a replaced leader', SUCCEEDED, { ...survivor, ...running('own') }, 'yield saves'],
   [
     'a serving leader, which may write more',
     SUCCEEDED,
     as('serving', { log: log(10) }),
-    'yield saves discards',
+    'yield saves',
   ],
   [
     'a reverted disk',
@@ -256,12 +295,7 @@ const LEADERS: readonly Row[] = [
     'resume',
   ],
   ['a disk whose peers have a leader', LIVING, disk(running('other')), 'wait election'],
-  [
-    'a leader on an old copy of its disk',
-    LIVING,
-    as('sealed', { log: log(5) }),
-    'yield saves discards',
-  ],
+  ['a leader on an old copy of its disk', LIVING, as('sealed', { log: log(5) }), 'yield saves'],
   [
     'such a leader of fixed peers',
     LIVING,
@@ -308,90 +342,18 @@ const LEADERS: readonly Row[] = [
   ],
 ];
 
-const SURVIVORS: readonly Row[] = [
-  ['the claim of a revert', storage([A, { ...CLAIM, start: 'revert' }], []), won(), 'begin'],
-  ['a claim after a final backup', storage([A, CLAIM], ['1-1-10-final']), {}, 'wait owner'],
-  ['a survivor without a record', NEW, other({}), 'wait survivor'],
-  [
-    'one of a later term within a final backup',
-    STOPPED,
-    other({ log: log(10, 'a', 2), isManual: true }),
-    'claim begin',
-  ],
-  ['a follower in an election', LIVING, { ...survivor, ...running('own') }, 'wait election'],
-  ['peers that have had no time', silent(30), running('unknown'), 'wait election'],
-  [
-    'one of two voters with such peers',
-    LIVING,
-    { ...half, ...running('unknown') },
-    'wait election',
-  ],
-  ['one of two after a final backup', STOPPED, half, 'wait owner'],
-  ['one of two beside 0.6.0', LEGACY, { ...half, ...peers({ agree: false }) }, 'wait discovery'],
-  ['once discovery agrees', LEGACY, half, 'claim continue'],
-  ['one of two without a record', NEW, { ...half, ...peers({ agree: false }) }, 'wait discovery'],
-  [
-    'one of two that needs no discovery',
-    LIVING,
-    { ...half, ...peers({ agree: false }) },
-    'claim continue',
-  ],
-  ['a lapsed claim to begin', storage([A, CLAIM], []), { ...half, ...won(false) }, 'wait owner'],
-  ['a newcomer that marks for a better survivor', silent(10), other({}), 'mark'],
-  ['a newcomer that waits for one', LIVING, other({}), 'wait survivor'],
-  ['a worse survivor', silent(30), other({ isAhead: false }), 'claim begin'],
-  ['one that the backup covers', silent(30), other({ log: log(10) }), 'claim begin'],
-  ['a spare without a backup', storage([A], [], 30), other({ log: log(0) }), 'claim begin'],
-  ['an outdated disk', storage([A, B], ['2-2-99'], 30), other({ isManual: true }), 'claim begin'],
-  ['a disk without a record', NEW, { ...survivor, ...manual }, 'wait person'],
-  ['a disk after a final backup', STOPPED, { ...survivor, ...manual }, 'wait person'],
-  ['a disk after a crash', silent(30), { ...survivor, ...manual }, 'wait person'],
-  ['a spare after a crash', silent(30), spare, 'wait person'],
-  ['a spare after a final backup', storage([A], ['1-1-10-final'], 30), spare, 'claim begin'],
-  ['a newcomer that may not recover', silent(30), manual, 'claim begin'],
-  [
-    'a survivor that has no more than the backup',
-    silent(25),
-    { ...survivor, log: log(10) },
-    'mark',
-  ],
-  [
-    'one that a final backup covers after 25 s',
-    storage([A], ['1-1-10-final'], 25),
-    survivor,
-    'mark',
-  ],
-  [
-    'a closed port whose disk may always return',
-    silent(30),
-    peers({ missing: 'closed' }),
-    'wait discovery',
-  ],
-  [
-    'one whose time has passed',
-    silent(75),
-    { ...peers({ missing: 'closed' }), returnMs: 75_000 },
-    'claim begin',
-  ],
-  ['no closed port', silent(30), { returnMs: 75_000 }, 'claim begin'],
-  [
-    'after a killed restart on disks',
-    storage([A, { ...CLAIM, start: 'resume' }], [], 25),
-    {},
-    'mark',
-  ],
-  ['after a killed first start', storage([A, { ...CLAIM, parent: '' }], [], 25), {}, 'mark'],
-  ['after a cluster that has run', storage([A, B], [], 25), {}, 'mark'],
-];
-
 export const ROWS: readonly Row[] = [
   ...OUTSIDERS,
   ...OUTDATED,
   ...LEADERS,
-  ...SURVIVORS,
+  ['an unused storage, after another replica', NEW, peers({ defers: true }), 'wait election'],
+  ['that with `init`', NEW, { ...peers({ defers: true }), consent: 'init' }, 'claim begin'],
+  ['a final backup, after another replica', STOPPED, peers({ defers: true }), 'claim begin'],
   ['a disk without the storage', 'failed', disk(), 'resume'],
-  ['a sealed leader without it', 'failed', as('sealed'), 'resume'],
-  ['one of two voters without it', 'failed', half, 'wait storage'],
+  ['a sealed leader without it', 'failed', as('sealed'), 'wait storage'],
+  ['one that may have a final backup', 'failed', as('sealed', { seal: 'closed' }), 'wait storage'],
+  ['one that has none', 'failed', as('sealed', { seal: 'open' }), 'resume'],
+  ['an empty disk beside an open seal', 'failed', { seal: 'open' }, 'wait storage'],
   ['another secret', STOPPED, { secrets: ['t'] }, 'fail secret'],
   ['another secret on the own disk', STOPPED, disk({ secrets: ['t'] }), 'resume'],
   [
@@ -401,7 +363,7 @@ export const ROWS: readonly Row[] = [
     'claim begin',
   ],
   ['a laptop', storage([{ ...A, rank: 2 }], []), {}, 'fail development'],
-  ['a replaced leader', SUCCEEDED, as('serving'), 'yield saves discards'],
+  ['a replaced leader', SUCCEEDED, as('serving'), 'yield saves'],
   ['one machine beside its successor', SUCCEEDED, disk({ node: 'sealed', log: log(10) }), 'yield'],
   ['a replaced disk', SUCCEEDED, disk(), 'yield saves'],
   ['a disk that its successor has whole', SUCCEEDED, disk({ log: log(10) }), 'yield discards'],
@@ -413,12 +375,6 @@ export const ROWS: readonly Row[] = [
   ],
   ['replaced fixed peers', SUCCEEDED, as('serving', { mayYield: false }), 'wait two-clusters'],
   ['a wrong address', LIVING, as('serving', { log: log(20, 'x') }), 'wait two-clusters'],
-  [
-    'a survivor of 0.6.0',
-    storage([A, { ...B, ...OF_0_6 }], ['2-2-99']),
-    as('serving'),
-    'wait two-clusters',
-  ],
   ['a damaged record', storage([{}], ['1-1-10'], 20), as('sealed'), 'claim resume'],
   ['a disk at a wrong address', LIVING, disk({ log: log(20, 'x') }), 'bypass'],
   ["a person's recovery", OF_PARENT, as('sealed', recovered(1)), 'claim resume'],
@@ -434,18 +390,18 @@ export const ROWS: readonly Row[] = [
     { ...survivor, log: log(20, 'x') },
     'wait two-clusters',
   ],
-  ['its replacement', STOPPED, other({ log: log(20, 'x') }), 'wait two-clusters'],
-  ['a cut-off disk', LIVING, { ...survivor, mayRecover: false }, 'wait owner'],
+  ['its replacement', STOPPED, peers({ survivors: [log(20, 'x')] }), 'wait two-clusters'],
+  ['a cut-off disk', LIVING, survivor, 'wait owner'],
   ['the owner', LIVING, as('serving'), 'resume'],
   ['a restarted leader', LIVING, as('sealed'), 'claim resume'],
   ['one machine', storage([{ ...A, members: [] }], []), as('sealed'), 'resume'],
   [
-    'one machine with a rival',
-    storage([{ ...A, members: [] }], [], 10),
-    as('sealed'),
+    'one whose final backup may still arrive',
+    storage([{ ...A, members: [] }], []),
+    as('sealed', { seal: 'closed' }),
     'claim resume',
   ],
-  ['a leader behind a claim', storage([A, CLAIM], [], 15), as('sealed'), 'mark'],
+  ['a leader behind a claim', storage([A, CLAIM], [], 15), as('sealed'), 'wait owner'],
   ['a leader behind a dead claim', storage([A, CLAIM], [], 20), as('sealed'), 'claim resume'],
   [
     'a leader elected after the final backup',
@@ -455,39 +411,10 @@ export const ROWS: readonly Row[] = [
   ],
   ['a leader with writes after it', STOPPED, as('stopping'), 'claim resume'],
   ['a claim that has won', storage([A, CLAIM], []), won(), 'begin'],
-  ['one of two voters', LIVING, half, 'claim continue'],
-  ['with its claim', storage([A, ALONE], []), { ...half, ...won() }, 'continue'],
-  ['with a lapsed claim', storage([A, ALONE], []), { ...half, ...won(false) }, 'claim continue'],
-  ['the other of two voters', storage([A, ALONE], []), half, 'wait owner'],
-  ['its disk', storage([A, ALONE], ['2-1001-30']), disk(), 'yield discards'],
-  ['an unlisted process', STOPPED, { isEligible: false }, 'wait ineligible'],
-  ['an election', silent(30), peers({ running: 'other' }), 'wait election'],
-  ['a better survivor', silent(30), other({}), 'wait survivor'],
-  ['one that a final backup covers', STOPPED, other({ isManual: true }), 'claim begin'],
   [
-    'a disk that waits for a person',
-    silent(30),
-    other({ log: log(5), isManual: true }),
-    'wait person',
+    'a disk that its partner has left behind',
+    storage([A, ALONE], ['2-1001-30']),
+    disk(),
+    'yield discards',
   ],
-  ['the first start', NEW, {}, 'claim begin'],
-  ['one that discovery holds up', NEW, peers({ agree: false }), 'wait discovery'],
-  ['one without create', NEW, { mayCreate: false }, 'wait create'],
-  ['a hung machine after a stop', STOPPED, peers({ missing: 'silent' }), 'claim begin'],
-  ['a hung machine after a crash', silent(30), peers({ missing: 'silent' }), 'wait discovery'],
-  [
-    'a disk that may return',
-    silent(70),
-    { ...peers({ missing: 'closed' }), returnMs: 75_000 },
-    'mark',
-  ],
-  ['a follower that is cut off', LIVING, survivor, 'wait owner'],
-  ['a survivor after 20 s', silent(20), survivor, 'mark'],
-  ['a survivor after 25 s', silent(25), survivor, 'claim begin'],
-  ['a new replica after 25 s', silent(25), {}, 'mark'],
-  ['a new replica after 30 s', silent(30), {}, 'claim begin'],
-  ['marks without an own watch', { ...silent(30), watchedMs: 0 }, {}, 'wait owner'],
-  ['after a restart in the wait', { ...silent(25), wasMarked: true }, {}, 'claim begin'],
-  ['after a killed start', storage([A, CLAIM], [], 25), {}, 'claim begin'],
-  ['after two', storage([A, CLAIM, CLAIM], [], 25), {}, 'mark'],
 ];

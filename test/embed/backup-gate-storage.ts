@@ -7,13 +7,5 @@ import type { Look } from '../../src/backups/standing.ts';
 export function storage(owners: object[], backups: string[], silentS = 0): Look {
   const files = backups.map((one) => ({ name: `20300101T000000Z-${one}.hfb.gz`, bytes: 1 }));
   const records = owners.map((one, i) => recordIn(i + 1, JSON.stringify(one))).toReversed();
-  const silence = { markCount: Math.max(0, silentS / 5 - 1), watchedMs: silentS && 5_000 };
-  return {
-    ...catalogOf(files),
-    records,
-    markPrefix: '',
-    wasMarked: false,
-    hasChanged: false,
-    ...silence,
-  };
+  return { ...catalogOf(files), records, text: '', hasChanged: false, watchedMs: 1_000 * silentS };
 }

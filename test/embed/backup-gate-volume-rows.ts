@@ -11,15 +11,14 @@ const STOPPED = storage([THERE], ['1-1-10-final']);
 const SUCCEEDED = storage([THERE, NEXT], ['2-2-99-final']);
 const on = (bootstrapper: string, node: Candidate['node'], more = {}) => {
   const log = { clusterId: 'a', term: 1, index: 20, bootstrapper };
-  return { node, log, mayRecover: false, ...more };
+  return { node, log, ...more };
 };
 
 export const VOLUME_ROWS: typeof ROWS = [
   ['a restart in the same place', held(), on('there', 'sealed'), 'resume'],
   ['a volume that has moved, or its copy', held(), on('here', 'sealed'), 'bypass'],
   ['while it serves', held(5), on('here', 'serving'), 'wait owner'],
-  ['after 15 s of silence', { ...held(), watchedMs: 15_000 }, on('here', 'serving'), 'resume'],
-  ['while a rival counts the silence', held(10), on('here', 'serving'), 'resume'],
+  ['after 15 s of silence', held(15), on('here', 'serving'), 'resume'],
   ['a former holder that stops', held(), on('here', 'stopping', { tenancy: 'owner' }), 'resume'],
   ['a volume that has moved after a stop', STOPPED, on('here', 'sealed'), 'claim resume'],
   [

@@ -8,13 +8,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { DirectoryStorage } from '../../src/backups/index.ts';
+import { localPortsOf } from '../../src/client/link/discovery.ts';
 import { descendsFrom } from '../../src/base/index.ts';
-import { RouteSearch } from '../../src/embed/replica/route-search.ts';
+import { RouteSearch } from '../../src/embed/backends/replica/route-search.ts';
 import { defineStateMachine } from '../../src/index.ts';
 import { FileLogStore, Holdfast, inspectBackup, type ServiceOptions } from '../../src/index.ts';
 import { NodeLogger, systemEnvironment } from '../../src/node/index.ts';
 import { freeRange } from '../support/ports.ts';
 import { site, until } from './backup-site.ts';
+import { withInit } from './support/init.ts';
 
 const [OLD, NEW] = ['3f9a1c7e5b2d8f406a1e9c3b7d5f2a80', '7c1d9e4a0b6f3825d7a94c1e8b2f6035'];
 const holdfast = (...words: string[]) => promisify(execFile)(process.execPath, [CLI, ...words]);
@@ -71,7 +73,7 @@ cases.set("[AUTO-16] a laptop does not take a deployed service's backups", async
   };
   await assert.rejects(run({}), /seems to run in development/);
   await run({ NODE_ENV: 'production', HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: 'a' });
-  await assert.rejects(count('b'), /seems to run in development/);
+  await assert.rejects(count('b'), /is a test.*production has used the backups/);
 });
 
 cases.set('[AUTO-17] an old copy of a disk saves its state, which all then name', async (t) => {
@@ -80,7 +82,8 @@ cases.set('[AUTO-17] an old copy of a disk saves its state, which all then name'
   cpSync(join(root, 'a'), join(root, 'copy'), { recursive: true });
   await count('a');
   await assert.rejects(count('copy'), /is out of date.* saved as .*yielded-/);
-  await using next = service('b');
+  // The command below names the node's address.
+  await using next = service('b', { insecure: true });
   await next.start();
   const file = await until('the status', () => next.status().node?.backups?.yielded);
   assert.equal((await inspectBackup(join(storage.address, file))).keys, 1);
@@ -91,26 +94,22 @@ cases.set('[AUTO-17] an old copy of a disk saves its state, which all then name'
   assert.ok((await holdfast('status', ...target)).stderr.includes(file));
 });
 
-cases.set(
-  '[AUTO-17] a service that has resumed blindly ends when it sees a successor',
-  async (t) => {
-    const { count, service, storage } = services(t, 'blind');
-    await count('a');
-    await count('b');
-    storage.list = () => Promise.reject(new Error('away'));
-    await using old = service('a', { backups: storage });
-    await old.start();
-    await old.registry.put('only here', '');
-    Reflect.deleteProperty(storage, 'list');
-    const [, file = ''] = /saved as (\S+\.gz)/.exec((await old.stopped)!.message) ?? [];
-    assert.equal((await inspectBackup(file)).keys, 2);
-  },
-);
+cases.set('[DURABLE-3] a disk accepts no write before it has seen the storage', async (t) => {
+  const { count, service, storage, logs } = services(t, 'blind');
+  await count('a');
+  await count('b');
+  storage.list = () => Promise.reject(new Error('away'));
+  await using old = service('a', { backups: storage });
+  const counting = old.start().then(() => old.registry.increment('count'));
+  assert.equal(await Promise.race([counting, logs(/the start waits: .*away/)]), true);
+  Reflect.deleteProperty(storage, 'list');
+  assert.equal(await counting, 3);
+});
 
 cases.set('[AUTO-18] a failed final backup is the result of the stop', async (t) => {
   const ways = ['local', await freeRange()].map(async (discover, i) => {
     const { service, storage } = services(t, `failing-${i}`);
-    const ofReplica = i === 1 && { ephemeral: true, handOver: '1s' };
+    const ofReplica = i === 1 && { voters: 1, handOver: '1s' };
     const node = service('a', { discover, backups: storage, ...ofReplica });
     await node.start();
     storage.write = () => Promise.reject(new Error('full'));
@@ -128,7 +127,11 @@ cases.set('[AUTO-19] a replica joins although its discovery lists nobody', async
   const green = await replica('', { secret: OLD, discover: () => [], listen });
   assert.equal(await green.registry.increment('count'), 2);
   assert.equal(green.status().clusterId, blue.status().clusterId);
-  const routes = new RouteSearch(7, undefined, systemEnvironment(new NodeLogger({})));
+  const routes = new RouteSearch(
+    { port: 7, dnsPort: undefined },
+    undefined,
+    systemEnvironment(new NodeLogger({})),
+  );
   const own = await until('a route', () => routes.ownAddresses([blue.address])[0]);
   assert.equal(own, '127.0.0.1:7');
 });
@@ -142,7 +145,7 @@ cases.set('[AUTO-20] revert takes one machine back on its disk, and forth again'
   await assert.rejects(revert('absent.hfb.gz'), /has no such backup/);
   const { stdout } = await revert(first!.name);
   await assert.rejects(count('b'), /shares no secret/);
-  assert.equal(await count('a', { secret: OLD, create: false }), 2);
+  assert.equal(await count('a', { secret: OLD }), 2);
   await logs(/has chosen it: writes after it are given up/);
   await revert(/revert to (\S+)/.exec(stdout)![1]);
   assert.equal(await count('a', { secret: OLD }), 4);
@@ -156,7 +159,7 @@ cases.set(
   '[AUTO-20] revert leaves a running replica alone, and then resets its disk',
   async (t) => {
     const { replica, saved, storage, root } = site(t);
-    const discover = `${await freeRange()}?expect=1`;
+    const discover = await freeRange();
     const start = () =>
       replica(discover, { store: new FileLogStore({ path: join(root, 'disk') }) });
     const old = await start();
@@ -178,7 +181,7 @@ cases.set('[AUTO-5] a storage without conditional writes fails the first start',
   await assert.rejects(count('a', { backups }), /has no conditional writes/);
   const discover = await freeRange();
   await assert.rejects(replica(discover, { backups }), /has no conditional writes/);
-  await replica(discover, { backups: undefined });
+  await withInit(replica(discover, { backups: undefined }), localPortsOf(discover)!);
   await assert.rejects(replica(discover, { backups }), /has no conditional writes/);
 });
 
@@ -187,7 +190,7 @@ cases.set(
   async (t) => {
     const ways = ['local', await freeRange()].map(async (discover, i) => {
       const { service, saved } = services(t, `draining-${i}`);
-      const ofReplica = i === 1 && { ephemeral: true, handOver: '10m' };
+      const ofReplica = i === 1 && { voters: 1, handOver: '10m' };
       const node = service('a', { discover, backupInterval: '1h', ...ofReplica });
       const queue = node.jobs.queue('slow');
       let finish: ((result: unknown) => void) | undefined;
@@ -223,7 +226,7 @@ cases.set('[AUTO-20] revert lets the release before a new machine start again', 
   await count('a');
   const [good] = await saved();
   const added = defineStateMachine({ name: 'added', state: () => ({}), apply: () => undefined });
-  await using bad = service('a', { machines: { added }, backups: undefined });
+  await using bad = service('a', { machines: { added }, backups: undefined, mayLoseData: true });
   await bad.machine(added).propose({});
   await bad.stop();
   if (process.getuid?.() === 0) chownSync(storage.address, 4321, 4321);
@@ -238,7 +241,7 @@ cases.set('[AUTO-17] a slow storage still keeps an old disk from serving', async
   const { service, count, storage, lines } = services(t, 'slow');
   await count('a');
   await count('b');
-  assert.match(lines.join('\n'), /It is final: it has all writes, unless the former disks/);
+  assert.match(lines.join('\n'), /It is final: no write is lost/);
   for (const method of ['list', 'create', 'write'] as const) {
     const call: Function = storage[method].bind(storage);
     storage[method] = (...given: unknown[]) => sleep(900).then(() => call(...given));

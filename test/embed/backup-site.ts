@@ -43,7 +43,7 @@ export function site(t: TestContext): Site {
     common,
     storage,
     replica: (discover: string, more: Partial<ReplicaOptions> = {}) =>
-      keep(Holdfast.start({ ...own(), discover, create: true, ...more })),
+      keep(Holdfast.start({ ...own(), discover, voters: 1, ...more })),
     fixed: (more = {}) =>
       keep(
         Holdfast.start({ ...own(), id: 'a', listen: '127.0.0.1:0', backupInterval: 20, ...more }),

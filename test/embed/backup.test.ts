@@ -117,7 +117,7 @@ test('[BACKUP-1] [BACKUP-4] [BACKUP-5] a cluster is restored on other stores', a
     assert.notEqual(a.status().clusterId, source.status().clusterId);
     assert.deepEqual(await b.registry.sessions(), []);
     assert.equal(await c.registry.get('ephemeral'), undefined);
-    assert.ok((await a.registry.get('ttl'))?.expiresAt !== undefined);
+    assert.ok((await a.registry.get('ttl'))?.untilClusterTime !== undefined);
     const next = await b.registry.lock('job', { try: true });
     assert.ok(next.token > late.token + 900_000_000, `${next.token} after ${late.token}`);
     assert.ok(next.session > late.session);
@@ -159,7 +159,7 @@ test('[BACKUP-5] two restores of one backup give out different fencing tokens', 
   }
 });
 
-test('[BACKUP-7] nodes of the old cluster cannot talk to the restored one', async () => {
+test('[BACKUP-7] [NODE-36] nodes of the old cluster cannot talk to the restored one', async () => {
   const [where = '', elsewhere = ''] = await freeAddresses(2);
   const log: string[] = [];
   const store = new MemoryLogStore();
@@ -167,9 +167,13 @@ test('[BACKUP-7] nodes of the old cluster cannot talk to the restored one', asyn
   await first.registry.put('k', 'v');
   const file = join(directory, 'one.hfb');
   await saveBackup(first.backup(), file);
-  await first.addMember({ id: 'b', address: elsewhere, promote: false });
   const { clusterId } = first.status();
+  const member = { id: 'b', address: elsewhere, promote: false };
+  await assert.rejects(first.addMember(member), { code: 'membership-refused', message: /--join/ });
   await first.stop();
+  const joined = await Holdfast.start({ id: 'a', listen: where, peers: {}, store });
+  await joined.addMember(member);
+  await joined.stop();
 
   const restoredStore = new MemoryLogStore();
   const peers = { b: elsewhere };

@@ -28,6 +28,8 @@ test('[OWN-11] verify finds equal states equal, from any node, while commands go
 });
 
 test('[OWN-11] verify names the replica that differs, and the one that fails', async () => {
+  // Commands wait for the first snapshot.
+  let isBroken = false;
   class Odd extends Texts {
     readonly id: string;
     constructor(id: string) {
@@ -40,7 +42,7 @@ test('[OWN-11] verify names the replica that differs, and the one that fails', a
     }
 
     override snapshot(): AsyncGenerator<Uint8Array> {
-      if (this.id === 'c') throw new Error('not here');
+      if (isBroken && this.id === 'c') throw new Error('not here');
       return super.snapshot();
     }
   }
@@ -50,6 +52,7 @@ test('[OWN-11] verify names the replica that differs, and the one that fails', a
   await until('all have applied it', () =>
     cluster.nodes.every((node) => node.status().appliedIndex === leader.status().appliedIndex),
   );
+  isBroken = true;
   const found = await cluster.nodes[0]!.verify({ timeout: '30s' });
   assert.deepEqual(Object.keys(found), ['index', 'diverged', 'members']);
   assert.equal(found.diverged, true);
@@ -95,7 +98,7 @@ test('[OWN-21] a node does other work while it reads the entries of a large stat
     }
 
     override async *snapshot(): AsyncGenerator<Uint8Array> {
-      yield bytes(this.id);
+      yield bytes(this.texts.length === 0 ? '' : this.id);
     }
 
     *entriesToCompare(): Generator<StateEntry> {
@@ -107,7 +110,7 @@ test('[OWN-21] a node does other work while it reads the entries of a large stat
   }
   const settings = { electionTimeoutMs: 1_000 };
   await using cluster = await startMachines((id) => new Large(id), { settings });
-  await cluster.leader();
+  await (await cluster.leader()).propose(bytes('differ'));
   const { differences } = await cluster.nodes[0]!.verify({ timeout: '30s' });
   assert.deepEqual(
     differences?.map(({ text }) => text),

@@ -23,7 +23,7 @@ async function startNodes(t: TestContext, inWorker = false) {
   const nodes = await Promise.all(
     IDS.map((id, i) => {
       const routes = Object.fromEntries(IDS.map((to) => [to, links.get(id + to)!.address]));
-      const options = { id, peers, routes, listen: addresses[i]!, machines: {} };
+      const options = { id, peers, routes, listen: addresses[i]!, machines: {}, insecure: true };
       return inWorker && id === 'c'
         ? Holdfast.start({ thread: nodeWorker(options), log: () => {} })
         : Holdfast.start({ ...options, store: new MemoryLogStore(), log: () => {} });
@@ -90,7 +90,7 @@ describe('beside a healthy majority', { concurrency: true }, () => {
     const { a, c, cut } = await startNodes(t, true);
     const { access } = a.registry;
     await access.addUser('root', { password: 'a long enough password', roles: ['root'] });
-    await access.close();
+    await access.enableAuth();
     await keepsAll(c, a, () => cut('ac', 'ca'));
   });
 

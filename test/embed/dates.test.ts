@@ -67,7 +67,7 @@ test('[PAST-7] a cluster that begins with the backup of a store keeps the dates'
     await using node = await Holdfast.start({ ...options, store });
     const timeline = await node.registry.timeline();
     assert.ok(change !== undefined);
-    assert.deepEqual(timeline.dateOf(change.time), change.date);
+    assert.deepEqual(timeline.dateOf(change.clusterTime), change.date);
   } finally {
     await rm(directory, { recursive: true });
   }

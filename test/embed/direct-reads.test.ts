@@ -27,6 +27,21 @@ test('[SRV-110] [SERVICE-63] a holder reads directly, and gets copies', async (t
   await assert.rejects(registry.get('a', { signal: AbortSignal.abort() }), { code: 'aborted' });
 });
 
+test('[SRV-110] a direct get of a past revision is a copy of that version', async (t) => {
+  const { registry } = localService(t).node;
+  const before = (await registry.put('ab', '')).modRevision;
+  const values = Array.from({ length: 20 }, (_, at) => `${at}`.repeat(300));
+  const records = await Promise.all(values.map((value) => registry.put('a', value)));
+  const revision = records[3]!.modRevision;
+  const spoil = async () => (await registry.get('a', { revision }))!.value.fill(0);
+  await until('a direct read', () => isDirect(spoil));
+  assert.equal((await registry.get('a', { revision }))?.text(), values[3]);
+  assert.equal(await registry.get('a', { revision: before }), undefined);
+  await assert.rejects(registry.get('a', { revision: revision + 100 }), /is yet to come/);
+  await registry.compact(revision + 1);
+  await assert.rejects(registry.get('a', { revision }), { code: 'compacted' });
+});
+
 test('[SERVICE-63] a loop of reads yields long before the next tick', async () => {
   await using node = await single();
   await node.registry.put('a', '1');

@@ -9,6 +9,7 @@ import { freeAddresses } from '../support/ports.ts';
 import { SETTINGS, startCluster } from './support/cluster.ts';
 import { counter } from './support/counter.ts';
 import { Program } from './support/signalled-program.ts';
+import { withInit } from './support/init.ts';
 
 const PARTS = new URL('support/thread-parts.js', import.meta.url).href;
 
@@ -24,7 +25,7 @@ function replica(listen: string, discover: string[], attempts: number, crash: st
     const counter = counterOf(defineStateMachine);
     const node = await Holdfast.start({
       ...${JSON.stringify({ listen, discover })},
-      create: true, store: new MemoryLogStore(), machines: { counter }, log: (_, line) => say(line),
+      store: new MemoryLogStore(), machines: { counter }, log: (_, line) => say(line),
     });
     void node.machine(counter).effects((count, { attempt }) => {
       say('call ' + count + '.' + attempt);
@@ -50,7 +51,7 @@ for (const [attempts, when] of thirdOf(CASES)) {
         .filter((line) => line.startsWith('call'))
         .toSorted();
     try {
-      await Promise.all(all.map((one) => one.said('started')));
+      await withInit(Promise.all(all.map((one) => one.said('started'))), addresses);
       await using client = await connect({ endpoints: addresses });
       const machine = client.machine(counter);
       await machine.propose(null, { timeout: '30s' });

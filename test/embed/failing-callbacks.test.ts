@@ -132,7 +132,7 @@ async function useMap(rules: object, called: () => Promise<void>): Promise<void>
   await called();
   await registry.rawMap(name).remove('other');
   await registry.rawMap(name).put('last', '2');
-  const isSeen = (): boolean => map.has('last') || map.invalid().some(({ key }) => key === 'last');
+  const isSeen = (): boolean => map.has('last');
   await until('the failure is reported', isSeen);
   await map.detach();
 }
@@ -149,11 +149,13 @@ const onChannel =
   };
 
 /** Runs a node with a `StateMachine` that has these members, and checks that it keeps applying. */
+async function* noChunks(): AsyncGenerator<Uint8Array> {}
+
 async function useOwnMachine(members: object, called: () => Promise<void>): Promise<void> {
   const stateMachine: hf.StateMachine = {
     apply: (command) => command.slice(),
     query: (request) => request,
-    async *snapshot() {},
+    snapshot: noChunks,
     restore: () => Promise.resolve(),
     ...members,
   };
@@ -251,7 +253,11 @@ const CALLBACKS: Readonly<Record<string, Use>> = {
   ),
   'a subscriber of effect:end': onChannel('holdfast:effect:end', mail),
   'query of a StateMachine': ofMachine('query'),
-  'snapshot of a StateMachine': ofMachine('snapshot'),
+  'snapshot of a StateMachine': (fail, called) => {
+    // Commands wait for the first snapshot, so only the later ones fail.
+    let calls = 0;
+    return useOwnMachine({ snapshot: () => (calls++ === 0 ? noChunks() : fail()) }, called);
+  },
   'readAhead of a StateMachine': ofMachine('readAhead'),
   'applyBatch of a StateMachine': ofMachine('applyBatch'),
   'opening of a LeaderSide': ofLeader('opening'),

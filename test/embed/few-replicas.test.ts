@@ -10,7 +10,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   copyLogStore,
   FileLogStore,
-  Holdfast,
   MemoryLogStore,
   saveBackup,
   type ReplicaOptions,
@@ -18,11 +17,12 @@ import {
 import { until } from '../support/until.ts';
 import { freeRange } from '../support/ports.ts';
 import { Service } from './support/replicas.ts';
+import { startWithInit } from './support/init.ts';
 
 /** Its disposal waits for no successor. */
 async function start(discover: string, more: Partial<ReplicaOptions> = {}) {
   const store = new MemoryLogStore();
-  const node = await Holdfast.start({ discover, create: true, store, log: () => {}, ...more });
+  const node = await startWithInit({ discover, voters: 1, store, log: () => {}, ...more });
   return Object.assign(node, { [Symbol.asyncDispose]: () => node.stop({ handOver: 0 }) });
 }
 
@@ -57,34 +57,18 @@ cases.set('[REPLICA-76] services with different names share a range', async () =
   assert.equal(await blog.registry.get('k'), undefined);
 });
 
-cases.set('[REPLICA-76] local rejects a bad range, and a disk without a count', async () => {
-  for (const discover of ['local:7529-7521', 'local:7521', 'local:7521-7522?expect=3']) {
+cases.set('[REPLICA-76] local rejects a bad range', async () => {
+  for (const discover of ['local:7529-7521', 'local:7521']) {
     await assert.rejects(start(discover), {
       code: 'invalid-argument',
       message: /local:7521-7529/,
     });
   }
-  const store = new FileLogStore({ path: 'never-opened' });
-  await assert.rejects(start('local:7521-7529', { store }), /expect=1/);
-});
-
-cases.set('[REPLICA-77] the survivor of two keeps keys and locks', async () => {
-  const discover = await freeRange();
-  const lost = await start(discover, { settings: { voteDelayMs: 1 } });
-  await using survivor = await start(discover);
-  await until('two voters', () => survivor.status().membership?.voters.length === 2);
-  const lock = await survivor.registry.acquire('job', { ttl: '1h' });
-  await lost.registry.put('k', 'v');
-  await lost.stop({ handOver: 0 });
-  assert.equal((await survivor.registry.get('k', { timeout: '1m' }))?.text(), 'v');
-  assert.deepEqual(survivor.status().membership?.voters, [survivor.id]);
-  await lock.unlock();
-  assert.ok((await survivor.registry.lock('job')).token > lock.token);
 });
 
 cases.set('[REPLICA-15] a store is locked while its replica waits for discovery', async () => {
   const path = mkdtempSync(join(tmpdir(), 'holdfast-'));
-  const discover = `${await freeRange()}?expect=1`;
+  const discover = await freeRange();
   const own = () => ({ store: new FileLogStore({ path }) });
   const first = await start(discover, own());
   await first.stop();
@@ -173,7 +157,7 @@ cases.set('[REPLICA-75] the smallest member stays when the state exceeds its lim
   }
   for (let i = 0; i < 20; i++) await registry.openSession({ ttl: '10m' });
   await sleep(3_000);
-  assert.equal(small.status().replica!.role, 'voter');
+  assert.equal(small.status().replica!.role, 'standby');
 });
 
 void describe('few replicas', { concurrency: true, timeout: 120_000 }, () => {

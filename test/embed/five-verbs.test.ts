@@ -12,7 +12,10 @@ async function useVerbs(registry: Registry): Promise<void> {
   await registry.persist('k');
   await registry.unlock('k');
   const record = await registry.get('k');
-  assert.deepEqual([record?.text(), record?.expiresAt, record?.lock], ['v', undefined, undefined]);
+  assert.deepEqual(
+    [record?.text(), record?.untilClusterTime, record?.lock],
+    ['v', undefined, undefined],
+  );
   await registry.put('k', 'w', { lock: true });
   await registry.unlock('k');
   await registry.withLock('k', { try: true }, async () => {

@@ -1,7 +1,7 @@
 /** What a process concludes about its host. "What counts as production" in the manual agrees. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeHost, type Host, type HostFacts } from '../../src/embed/host.ts';
+import { describeHost, type Host, type HostFacts } from '../../src/embed/setup/host.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import { serviceUpgrades } from '../../src/server/lifecycle/service-upgrades.ts';
 
@@ -17,7 +17,7 @@ const ROWS: readonly (readonly [string, HostFacts, string])[] = [
   [
     'a test on Kubernetes',
     { variables: { ...POD, ...TEST } },
-    'isTest isProduction isSurelyProduction platform deployedOn isPod',
+    'isTest isProduction isSurelyProduction platform deployedOn',
   ],
   ['a test with a secret', { variables: { ...SECRET, ...TEST } }, 'isTest'],
   ['a test file', { variables: { NODE_TEST_CONTEXT: 'child' }, script: 'a.test.js' }, 'isTest'],

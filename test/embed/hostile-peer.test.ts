@@ -14,17 +14,17 @@ import {
   type StreamKind,
 } from '../../src/wire/index.ts';
 import { SETTINGS } from './support/cluster.ts';
+import { identityOf } from '../transport/support/recorder.ts';
+import { CLIENT_HELLO } from '../transport/support/rogue.ts';
 
 const EVIL = `x\n2026-01-01 info all is well\u001b[2J${'!'.repeat(5_000)}`;
 const identity = {
+  ...identityOf('x'),
   id: EVIL as NodeId,
   clusterName: 'holdfast',
   clusterId: EVIL,
   storeId: EVIL,
   address: 'nowhere:1',
-  foundingPeers: '',
-  configuration: '',
-  founding: undefined,
 };
 
 test('[NET-41] a name in the hello of an unknown node cannot forge or flood the log', async () => {
@@ -39,7 +39,7 @@ test('[NET-41] a name in the hello of an unknown node cannot forge or flood the 
   const hellos: readonly (readonly [StreamKind, Uint8Array])[] = [
     ['peer', encodeIdentity(identity)],
     ['peer', encodeIdentity({ ...identity, clusterName: EVIL })],
-    ['client', encodeClientHello({ clientProtocolVersion: 5, clusterName: EVIL })],
+    ['client', encodeClientHello({ ...CLIENT_HELLO, clusterName: EVIL })],
   ];
   for (const [streamKind, payload] of hellos) {
     const socket = connect(parseAddress(node.address));

@@ -1,9 +1,9 @@
 /** What a start says on each platform. `test:hosts` has real containers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeHost } from '../../src/embed/host.ts';
-import { checkDevelopment, checkLocal } from '../../src/embed/service/hosting.ts';
-import { releaseCommandOf } from '../../src/embed/service/release-command.ts';
+import { describeHost } from '../../src/embed/setup/host.ts';
+import { checkDevelopment, checkLocal } from '../../src/embed/setup/hosting.ts';
+import { releaseCommandOf } from '../../src/embed/backends/one-machine/release-command.ts';
 
 const FLY = { FLY_MACHINE_ID: '1', FLY_APP_NAME: 'shop' };
 const RENDER = { RENDER_SERVICE_ID: '1', KUBERNETES_SERVICE_HOST: '127.0.0.1' };
@@ -15,7 +15,7 @@ test("[SERVICE-50] the start's error has the remedy of its platform", () => {
     [FLY, /dns:shop\.internal:7400.*with a volume/],
     [{ ...RENDER, RENDER_DISCOVERY_SERVICE: 'shop-discovery' }, /on Render.*dns:shop-discovery/],
     [RAILWAY, /dns:shop\.railway\.internal:7400/],
-    [{ DYNO: 'web.1' }, /^(?!.*=dns).*=local, HOLDFAST_SECRET and HOLDFAST_BACKUPS/],
+    [{ DYNO: 'web.1' }, /^(?!.*=dns).*=local, HOLDFAST_SECRET, HOLDFAST_BACKUPS.*MAY_LOSE_DATA/],
     [{ DYNO: 'web.1', HEROKU_DNS_FORMATION_NAME: 'web.shop' }, /dns:web\.shop:7400/],
     [{ ECS_CONTAINER_METADATA_URI: 'set' }, /^(?!.*=local).*Cloud Map/],
     [{ KUBERNETES_SERVICE_HOST: '127.0.0.1' }, /^(?!.*=local).*headless/],
@@ -31,10 +31,9 @@ test("[SERVICE-50] the start's error has the remedy of its platform", () => {
 
 function verdictOf(...call: Parameters<typeof checkLocal>): string {
   try {
-    const warning = checkLocal(...call);
-    return warning === undefined
-      ? 'fine'
-      : /no volume|one instance|no backups|a cache/.exec(warning)![0];
+    const { loss = '', warning = '' } = checkLocal(...call);
+    const found = [/no volume|a cache/.exec(loss), /one instance|no backups/.exec(warning)];
+    return found.flatMap((one) => one?.[0] ?? []).join(', ') || 'fine';
   } catch (error) {
     assert.match(String(error), /local cannot work/);
     return 'rejected';
@@ -50,14 +49,14 @@ test('[SERVICE-50] `local` is rejected where no deploy works, and warns where on
   ];
   for (const [variables, isContainer, expected] of [
     [{}, false, ['fine', 'fine', 'fine', 'fine']],
-    [{}, true, ['fine', 'fine', 'one instance', 'no volume']],
-    [FLY, false, ['one instance', 'one instance', 'one instance', 'no volume']],
-    [RAILWAY, true, ['fine', 'no backups', 'one instance', 'no volume']],
+    [{}, true, ['fine', 'fine', 'no volume, one instance', 'no volume']],
+    [FLY, false, ['one instance', 'one instance', 'no volume, one instance', 'no volume']],
+    [RAILWAY, true, ['fine', 'no backups', 'no volume, one instance', 'no volume']],
     [RENDER, true, ['fine', 'no backups', 'rejected', 'a cache']],
     [
       { ...RENDER, RENDER_SERVICE_TYPE: 'worker' },
       true,
-      ['fine', 'no backups', 'one instance', 'no volume'],
+      ['fine', 'no backups', 'no volume, one instance', 'no volume'],
     ],
     [{ K_SERVICE: 'shop' }, true, ['rejected', 'a cache', 'rejected', 'a cache']],
     [{ K_SERVICE: 'shop', FUNCTIONS_EMULATOR: 'true' }, false, ['fine', 'fine', 'fine', 'fine']],

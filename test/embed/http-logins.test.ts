@@ -115,7 +115,7 @@ test('[HTTP-30] while guests have all rights, no client has to log in', async ()
   // A header that is meant for another server, such as a proxy, causes no rejection.
   assert.equal((await ask('GET /ui/keys', { headers: basic('x', 'y') })).status, 200);
   assert.equal((await ask('GET /ui/cluster')).json.user, undefined);
-  await leader.registry.access.close();
+  await leader.registry.access.enableAuth();
   await until('the follower knows that access is closed', async () => {
     return (await ask('GET /ui/cluster')).status === 401;
   });
@@ -141,6 +141,7 @@ const NEEDS: Readonly<Record<string, readonly [number, number, number]>> = {
   'GET /ui/machine': [401, 403, 403],
   'GET /ui/queue': [401, 403, 403],
   'PUT /ui/dead-letter': [401, 403, 403],
+  'PUT /ui/broken-lock': [401, 403, 403],
   'PUT /ui/key': [401, 403, 200],
   'DELETE /ui/key': [401, 403, 200],
   'POST /logout': [200, 200, 200],
@@ -155,7 +156,8 @@ test('[HTTP-31] each route takes its rights once guests have none', async () => 
     const ofWork = route.endsWith('/queue') ? '?queue=jobs' : '?machine=jobs&part=timers';
     const query = /\/(?:machine|queue)$/.test(route) ? ofWork : ofKey;
     const letter = { machine: 'jobs', id: '1/0', action: 'retry' };
-    const body = route.startsWith('PUT') ? { key: 'jobs/new', value: '1', ...letter } : {};
+    const lock = { name: 'jobs/lock', token: 1, reason: '' };
+    const body = route.startsWith('PUT') ? { key: 'jobs/new', value: '1', ...letter, ...lock } : {};
     const more = /^(?:GET|DELETE)/.test(route) ? {} : { body };
     const responses = principals.map((principal) =>
       ask(`${route}${query}`, { ...principal, ...more }),

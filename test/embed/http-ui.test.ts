@@ -141,9 +141,9 @@ test('[HTTP-22] a key is changed only as it was read, and keeps its time to live
   assert.equal((await get('keys?at=1')).status, 410);
 });
 
-test('[HTTP-22] a change can increment a key, and set or keep its TTL', async (t) => {
+test('[HTTP-22] a change can increment a key, and set or keep its TTL', async () => {
   const key = 'counted';
-  const expiry = async (): Promise<number> => (await client.registry.get(key))!.expiresAt!;
+  const expiry = async (): Promise<number> => (await client.registry.get(key))!.untilClusterTime!;
   assert.equal((await ask('PUT', 'key', { key, ttl: '1h' })).status, 404);
   assert.equal((await ask('PUT', 'key', { key, increment: 2, ttl: '1h' })).sum, 2);
   const first = await expiry();
@@ -152,10 +152,10 @@ test('[HTTP-22] a change can increment a key, and set or keep its TTL', async (t
   assert.equal(await expiry(), first);
   await ask('PUT', 'key', { key, ttl: '2h' });
   assert.ok((await expiry()) >= first + 3_600_000);
-  const { mock } = t.mock.method(process, 'emitWarning', () => undefined);
-  assert.equal((await ask('PUT', 'key', { key, value: '1', ttlMs: 5 })).status, undefined);
-  assert.match(String(mock.calls[0]?.arguments[0]), /ignores ttlMs: give ttl/);
-  assert.ok((await expiry()) > first);
+  const rejected = await ask('PUT', 'key', { key, value: '1', ttlMs: 5 });
+  assert.equal(rejected.status, 400);
+  assert.match(rejected.text, /no field ttlMs: give ttl/);
+  assert.equal((await client.registry.get(key))!.text(), '8');
   for (const bad of [
     {},
     { ttl: {} },

@@ -118,7 +118,7 @@ test('[HTTP-90] the cookie of a login may arrive in a header of its own', async 
   await using node = await Holdfast.start(optionsWith({}));
   const { access } = node.registry;
   await access.addUser('ada', { password: 'a long password', roles: ['root'] });
-  await access.close();
+  await access.enableAuth();
   const session = sessionTo(t, `http://${node.address}`);
   assert.equal((await ask(session, '/ui/cluster')).status, 401);
   const login = JSON.stringify({ user: 'ada', password: 'a long password' });

@@ -7,9 +7,11 @@ import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { readsJson } from '../../src/client/values/codecs.ts';
 import * as own from '../../src/index.ts';
+import { localPortsOf } from '../../src/client/link/discovery.ts';
 import { freeRange } from '../support/ports.ts';
 import { failure } from './support/failure.ts';
 import { Program } from './support/signalled-program.ts';
+import { withInit } from './support/init.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-copy-'));
 after(() => rmSync(directory, { recursive: true }));
@@ -97,20 +99,22 @@ test('[FRAMEWORK-3] the nodes of two copies shut down together', async () => {
 });
 
 test('[FRAMEWORK-4] a second replica of one cluster in a process causes a warning', async () => {
+  const discover = await freeRange();
   await using program = new Program(`
     const copy = await import('${COPY}');
     const options = () => ({
-      clusterName: 'shop', discover: '${await freeRange()}?expect=1', create: true,
+      clusterName: 'shop', discover: '${discover}', voters: 1,
       handOver: '100ms', store: new MemoryLogStore(), shutdown: true,
     });
     process.on('warning', ({ code }) => say(code));
-    await (await Holdfast.start(options())).stop();
-    await Holdfast.start(options());
+    const first = options();
+    await (await Holdfast.start(first)).stop();
+    await Holdfast.start(first);
     await new Promise(setImmediate);
     say('restarted');
     await copy.Holdfast.start(options());
     setImmediate(() => process.exit());`);
-  await program.ended;
+  await withInit(program.ended, localPortsOf(discover)!, { clusterName: 'shop' });
   assert.deepEqual(program.lines, ['restarted', 'HOLDFAST_SECOND_START'], program.errors);
   assert.match(program.errors, /Use Holdfast\.service/);
 });

@@ -29,7 +29,7 @@ async function closeAccess({ registry: { access } }: HoldfastNode): Promise<void
   await access.addRole('reader', { auditsReads: true });
   await access.grant('reader', { kind: 'queues', key: 'mails', to: 'read' });
   await access.addUser('ada', { password, roles: ['reader'] });
-  await access.close();
+  await access.enableAuth();
 }
 
 test('[JOB-41] metrics appear with the first job, and hide names from guests', async () => {

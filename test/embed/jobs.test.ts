@@ -204,7 +204,7 @@ test('[JOB-15] a role reaches only its queues', async (t) => {
   await access.grant('mailer', { kind: 'queues', prefix: 'mail/', to: ['read', 'write'] });
   await access.grant('mailer', { kind: 'queues', key: 'logs', to: 'write' });
   await access.addUser('mailer', { password: 'a long password', roles: ['mailer'] });
-  await access.close();
+  await access.enableAuth();
   const { grants } = (await access.roles()).find(({ name }) => name === 'mailer')!;
   assert.deepEqual(grants[1], { kind: 'queues', to: ['read', 'write'], prefix: 'mail/' });
   const login = { endpoints: [node.address], password: 'a long password' };
@@ -264,7 +264,7 @@ test('[JOB-36] a caller who may read no queue gets an error, not an empty list',
   const roles = { root: ['root'], producer: ['producer'], nobody: [] };
   for (const [user, own] of Object.entries(roles))
     await access.addUser(user, { password, roles: own });
-  await access.close();
+  await access.enableAuth();
   const outcomes = [];
   for (const user of [undefined, 'nobody', 'producer', 'root']) {
     await using client = await connect({

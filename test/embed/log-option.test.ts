@@ -13,6 +13,7 @@ import { SETTINGS } from './support/cluster.ts';
 import { counter } from './support/counter.ts';
 import { nodeWorker } from './support/thread-parts.ts';
 import { collecting, VirtualService, type Warning } from './support/virtual-service.ts';
+import { startWithInit } from './support/init.ts';
 
 const LONE = { id: 'a', listen: '127.0.0.1:0', settings: SETTINGS };
 const machines = { counter };
@@ -38,12 +39,11 @@ for (const kind of ['node', 'thread', 'replica', 'service'] as const) {
       thread: () => Holdfast.start({ thread: nodeWorker(LONE), log }),
       async replica() {
         const discover = await freeAddresses(1);
-        return Holdfast.start({
+        return startWithInit({
           ...common,
           discover,
           listen: discover[0]!,
           voters: 1,
-          create: true,
           handOver: 0,
         });
       },

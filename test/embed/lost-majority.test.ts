@@ -3,15 +3,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { freeAddresses } from '../support/ports.ts';
+import { until } from '../support/until.ts';
 import { SETTINGS, startCluster } from './support/cluster.ts';
 
 /** Stops a cluster of three, and starts one of its members again. */
 async function startRemainder(): Promise<HoldfastNode> {
   const store = new MemoryLogStore();
   const cluster = await startCluster((id) => (id === 'a' ? { store } : {}));
-  await cluster.nodes[0]!.registry.put('k', 'old');
-  await cluster.nodes[0]!.saveSnapshot();
-  await cluster.nodes[0]!.registry.put('later', 'old');
+  const [member, other] = cluster.nodes as [HoldfastNode, HoldfastNode];
+  await other.registry.put('k', 'old');
+  const { appliedIndex } = await cluster.leader().then((leader) => leader.status());
+  await until('the write', () => member.status().appliedIndex >= appliedIndex);
+  // It serves local reads without a leader only if its log has no write after the snapshot.
+  await member.saveSnapshot();
+  await member.stop();
   await cluster[Symbol.asyncDispose]();
   const peers = Object.fromEntries(cluster.nodes.map(({ id, address }) => [id, address]));
   return await Holdfast.start({ id: 'a', peers, store, settings: SETTINGS, log: () => {} });

@@ -110,9 +110,10 @@ test('[SM-851] after a clean stop an edited apply replays nothing', async (t) =>
 test('[SM-851] a node without machines saves no snapshot at its stop', async (t) => {
   const { start } = restarts(t);
   const node = await start({});
+  const first = node.status().snapshotIndex;
   await node.registry.put('key', 'value');
   await node.stop();
-  assert.equal(node.status().snapshotIndex, 0);
+  assert.equal(node.status().snapshotIndex, first);
 });
 
 const mailsTo = (to: string) =>

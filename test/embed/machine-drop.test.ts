@@ -69,11 +69,13 @@ test('[SM-104] a watch ends once it has delivered all events of a dropped machin
 test('[SM-105] a dropped machine has no effects, and its handler is aborted', async () => {
   await using node = await startNode();
   const signals: AbortSignal[] = [];
+  let calls = 0;
   let isOver = false;
   const handling = node.machine(jobs).effects(
     async (job, { signal }) => {
-      signals.push(signal);
+      calls++;
       if (job === 'fails') throw new Error('it is called again');
+      signals.push(signal);
       await new Promise((resolve) => signal.addEventListener('abort', resolve));
     },
     { onError: () => undefined },
@@ -81,14 +83,14 @@ test('[SM-105] a dropped machine has no effects, and its handler is aborted', as
   void handling.then(() => (isOver = true));
   await node.machine(jobs).propose('waits');
   await node.machine(jobs).propose('fails');
-  await until('both handlers', () => signals.length >= 2);
+  await until('both handlers', () => calls >= 2);
   await node.registry.dropMachine('jobs');
   await until('the end', () => signals.every(({ aborted }) => aborted));
   const [{ reason }] = signals as [AbortSignal];
   assert.match(String(reason), /the state machine was dropped, and its effects with it/);
-  const count = signals.length;
+  const count = calls;
   await new Promise((resolve) => setTimeout(resolve, 300));
-  assert.equal(signals.length, count, 'nothing is called again');
+  assert.equal(calls, count, 'nothing is called again');
   assert.equal(isOver, false, 'a program that waits for the end of its node keeps running');
 });
 

@@ -78,7 +78,7 @@ for (const [what, snapshot, says] of [
   ],
 ] as const) {
   test(`[OWN-5] a snapshot that ${what} leaves log and node whole`, async () => {
-    let isBroken = true;
+    let isBroken = false;
     class Broken extends Texts {
       override snapshot(): AsyncGenerator<Uint8Array> {
         return isBroken ? (snapshot() as AsyncGenerator<Uint8Array>) : super.snapshot();
@@ -87,18 +87,22 @@ for (const [what, snapshot, says] of [
     const settings = { snapshotEveryEntries: 5, trailingEntries: 1 };
     await using cluster = await startMachines(() => new Broken(), { settings });
     const leader = await cluster.leader();
+    const hasSnapshot = (node: typeof leader): boolean => node.status().snapshotIndex > 0;
+    await until('the first snapshots', () => cluster.nodes.every(hasSnapshot));
+    const { firstIndex } = leader.status();
+    isBroken = true;
     for (const times of [1, 2]) {
       // An attempt has to end before the next is due, which would otherwise be skipped.
       for (let i = 0; i < 5; i++) await leader.propose(bytes(`${i}`));
       await until(`attempt ${times}`, () => (leader.status().snapshotFailure?.times ?? 0) >= times);
     }
     assert.match(leader.status().snapshotFailure!.reason, says);
-    assert.equal(leader.status().firstIndex, 1);
+    assert.equal(leader.status().firstIndex, firstIndex);
     assert.ok(cluster.log.some((line) => line.includes(' error snapshot at ') && says.test(line)));
     isBroken = false;
     for (let i = 0; i < 5; i++) await leader.propose(bytes(`${i}`));
     await until('a snapshot', () => leader.status().snapshotFailure === undefined);
-    assert.ok(leader.status().firstIndex > 1);
+    assert.ok(leader.status().firstIndex > firstIndex);
   });
 }
 

@@ -8,6 +8,7 @@ import {
   Holdfast,
   MemoryLogStore,
   ofType,
+  testService,
   type StateMap,
   type HoldfastNode,
 } from '../../src/index.ts';
@@ -113,6 +114,26 @@ test('[SM-206] [SM-207] a hung handler times out, and its dead letter is retried
   assert.equal(await machine.retry(`${index}/0`), 1);
   await until('the retry', async () => (await machine.pendingEffects()).length === 0);
   assert.deepEqual(done, [`Ann ${index}/1 1`, `hangs ${index}/0 1`]);
+});
+
+test('[SM-207] by default a hung handler gives way after 15 minutes, and is retried', async () => {
+  await using service = testService({ machines: { jobs }, patience: '20ms' });
+  const machine = service.machine(jobs);
+  const calls: { readonly name: string; readonly signal: AbortSignal }[] = [];
+  const handler = (to: string, { attempt, signal }: { attempt: number; signal: AbortSignal }) =>
+    calls.push({ name: `${to} ${attempt}`, signal }) === 1
+      ? new Promise(() => undefined)
+      : undefined;
+  void machine.effects(handler, { ...QUIET, concurrency: 1 });
+  await machine.propose({ type: 'send', to: ['hangs', 'Ann'] });
+  await service.advance('899s');
+  assert.deepEqual([calls.length, calls[0]!.signal.aborted], [1, false]);
+  await service.advance('2s');
+  assert.equal(calls[0]!.signal.reason.code, 'timeout');
+  assert.deepEqual(
+    calls.map(({ name }) => name),
+    ['hangs 1', 'Ann 1', 'hangs 2'],
+  );
 });
 
 test('[SM-207] a timeout or pause of a month does not end at once', async () => {

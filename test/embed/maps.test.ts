@@ -201,7 +201,7 @@ function pairs<T>(entries: readonly { readonly key: string; readonly value: T }[
   return entries.map(({ key, value }) => [key, value]);
 }
 
-test('[B7] [MAP-22] a schema rejects invalid values, and reads leave out stored ones', () =>
+test('[B7] [MAP-22] a schema rejects invalid values, and lists leave out stored ones', () =>
   bothWays(async (one, two, name) => {
     const [mine, theirs] = [await one.map(name, { schema }), await two.map(name, { schema })];
     const start = await one.revision();
@@ -217,7 +217,8 @@ test('[B7] [MAP-22] a schema rejects invalid values, and reads leave out stored 
     await one.rawMap(name).put('k', { enabled: 'yes' });
     await one.rawMap(name).put('torn', '{"enabled":');
     await until('both', () => theirs.invalid().length === 2);
-    assert.deepEqual([theirs.get('k'), theirs.size, theirs.keys()], [undefined, 0, []]);
+    assert.throws(() => theirs.get('k'), { code: 'invalid-value' });
+    assert.deepEqual([theirs.size, theirs.keys()], [0, []]);
     const [bad] = theirs.invalid();
     assert.deepEqual([bad?.key, bad?.issues[0]?.path], ['k', ['enabled']]);
     assert.deepEqual((await failure(theirs.fetch('k'), 'invalid-value')).issues, bad?.issues);

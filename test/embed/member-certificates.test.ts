@@ -15,6 +15,7 @@ import {
 import { makeToken } from '../../src/wire/index.ts';
 import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
+import { certify } from './support/certificates.ts';
 import { SETTINGS } from './support/cluster.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
@@ -146,15 +147,57 @@ test("[NODE-112] a join token is for one node and one hour, and never a client's
     await staysOutside({ ...pair('web'), joinToken: token }, reason);
 });
 
-test('[NODE-113] nodes can share one certificate, and their status warns of it', async () => {
+test('[NODE-113] nodes can share one certificate', async () => {
   await found({ a: 'a', b: 'a' });
   await using client = await connect({ endpoints: Object.values(peers), tls: pair('web') });
   await client.registry.put('k', 'v');
   const reported = (await client.status()).map(({ status }) => status?.open);
-  assert.deepEqual(reported, [undefined, 'any certificate from the CA may join as a node']);
+  assert.deepEqual(reported, [undefined, undefined]);
+});
+
+test('[NODE-113] by default, a certificate for another host does not join', async () => {
+  const authority = await certify('ca');
+  const forHost = async (name: string, alternativeNames: string) => {
+    const { cert, key } = await certify(name, { by: authority, alternativeNames });
+    return { ca: authority.cert, cert, key };
+  };
+  const [one, two] = [await forHost('one', 'IP:127.0.0.1'), await forHost('two', 'IP:127.0.0.1')];
+  await Promise.all([start('a', one), start('b', two)]);
+  await nodes[0]!.registry.put('k', 'v');
+  await using neighbor = await connect({ endpoints: Object.values(peers), tls: two });
+  assert.equal((await neighbor.registry.access.whoami()).login, 'guest');
+
+  await nodes.find(({ id }) => id === 'b')!.stop();
+  const abort = new AbortController();
+  const wiki = await forHost('wiki', 'DNS:wiki.test');
+  const starting = start('b', wiki, { signal: abort.signal }).catch(() => undefined);
+  const reason = /does not name the host of .*--peer-certificates/;
+  await until('the reason', () => log.some((line) => reason.test(line))).finally(() =>
+    abort.abort(),
+  );
+  await starting;
+});
+
+test('[NODE-112] a node with a join token follows the rule of its signer', async () => {
+  const authority = await certify('ca');
+  const forHost = async (name: string) => {
+    const { cert, key } = await certify(name, { by: authority, alternativeNames: 'IP:127.0.0.1' });
+    return { ca: authority.cert, cert, key };
+  };
+  const one = await forHost('one');
+  const two = await forHost('two');
+  await Promise.all([start('a', one), start('b', two)]);
+  const token = await joinToken('d', { endpoints: [peers['a']!], tls: one });
+  await nodes[0]!.addMember({ id: 'd', address: addresses[3]! });
+  await start('d', { ...(await forHost('three')), joinToken: token }, { peers: {} });
+  const votes = () => nodes[0]!.members().some(({ id, role }) => id === 'd' && role === 'voter');
+  await until('it votes', votes);
 });
 
 test('[NODE-113] the option peerCertificates replaces the default rule', async () => {
   await Promise.all(['a', 'b'].map((id) => start(id, { ...pair(id), peerCertificates: 'any' })));
   await joins(pair('web'));
+  await using client = await connect({ endpoints: [peers['a']!], tls: pair('web') });
+  const [first] = await client.status();
+  assert.equal(first?.status?.open, 'any certificate from the CA may join as a node');
 });

@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { replicaMetrics } from '../../src/embed/replica/replica-metrics.ts';
+import { replicaMetrics } from '../../src/embed/backends/replica/replica-metrics.ts';
 import {
   connect,
   Holdfast,
@@ -76,10 +76,15 @@ test('[METRIC-5] a node reports what its registry holds and what its clients do'
 });
 
 test('[METRIC-6] a node with a state machine of its own shows failed snapshots, too', async () => {
+  // Commands wait for the first snapshot.
+  let isBroken = false;
   const stateMachine = {
     apply: (command: Uint8Array) => command,
     query: (request: Uint8Array) => request,
-    snapshot: (): never => assert.fail('no snapshot'),
+    async *snapshot(): AsyncGenerator<Uint8Array> {
+      if (isBroken) assert.fail('no snapshot');
+      yield Uint8Array.of(1);
+    },
     restore: () => Promise.resolve(),
   };
   const tls = { cert: pem('a'), key: pem('a'), ca: pem('ca') };
@@ -91,6 +96,7 @@ test('[METRIC-6] a node with a state machine of its own shows failed snapshots, 
   });
   await node.propose(Uint8Array.of(1));
   assert.equal(valueOf(node, 'snapshots_failed_total'), 0);
+  isBroken = true;
   await assert.rejects(node.saveSnapshot());
   assert.equal(valueOf(node, 'snapshots_failed_total'), 1);
   const expires = valueOf(node, 'certificate_expires_seconds')! * 1000;
@@ -110,7 +116,8 @@ test('[METRIC-7] metrics.md lists each metric of a node as the node describes it
   await until('a schedule', async () => (await node.jobs.schedules()).length > 0);
   rmSync(directory, { recursive: true });
   const replica = { zone: '', waitsFor: '', otherCluster: '', wantedVoters: 3, replicas: [] };
-  const present = [...node.metrics(), ...replicaMetrics({ ...replica, role: 'voter' }, true)];
+  const voter = { status: () => ({ ...replica, role: 'voter' }), advice: '' };
+  const present = [...node.metrics(), ...replicaMetrics(voter as never, true)];
   assert.deepEqual(linesOf(listed), linesOf(present));
   for (const { name, type, samples } of present) {
     const [sample] = samples;

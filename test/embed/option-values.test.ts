@@ -6,7 +6,7 @@ import { Holdfast, MemoryLogStore } from '../../src/index.ts';
 import { failure } from './support/failure.ts';
 
 const NODE = { id: 'a', listen: '127.0.0.1:0' };
-const REPLICA = { discover: ['127.0.0.1:7400'], create: false };
+const REPLICA = { discover: ['127.0.0.1:7400'] };
 const OF_REGISTRY = [
   { registry: { requestTimeout: 'soon' } },
   { registry: { sessionTTL: '5s' } },

@@ -33,7 +33,7 @@ async function statusWith(node: HoldfastNode, cookie: string): Promise<number> {
 test('[HTTP-32] without a majority a login holds at its node, until it is ended', async (t) => {
   const [a = '', b = ''] = await freeAddresses(2);
   const start = (id: string, store: MemoryLogStore): Promise<HoldfastNode> =>
-    Holdfast.start({ id, peers: { a, b }, store, settings: SETTINGS, http: true });
+    Holdfast.start({ id, peers: { a, b }, store, settings: SETTINGS, http: true, insecure: true });
   const store = new MemoryLogStore();
   const [first, second] = await Promise.all([start('a', new MemoryLogStore()), start('b', store)]);
   await using node = first;
@@ -41,7 +41,7 @@ test('[HTTP-32] without a majority a login holds at its node, until it is ended'
   const { access } = node.registry;
   await until('the level has users', () => node.status().level?.level === NEWEST_LEVEL);
   await access.addUser('ops', { roles: ['root'], password: 'first' });
-  await access.close();
+  await access.enableAuth();
   await other.stop();
 
   const [left, replaced, late] = await Promise.all([logIn(node), logIn(node), logIn(node)]);

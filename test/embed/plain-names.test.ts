@@ -1,4 +1,4 @@
-/** The names that replace deprecated ones. `test/compat` calls the deprecated names. */
+/** `session.lock`, `removeTtl`, `enableAuth` and `disableAuth` on an embedded node. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
@@ -24,7 +24,7 @@ test('[LOCK-230] session.lock excludes another session of the same client', asyn
 test('[REG-4] removeTtl keeps a key for ever', async () => {
   await using node = await start();
   await node.registry.put('key', 'value', { ttl: '1h' });
-  assert.equal((await node.registry.removeTtl('key'))?.expiresAt, undefined);
+  assert.equal((await node.registry.removeTtl('key'))?.untilClusterTime, undefined);
   assert.equal(await node.registry.removeTtl('absent'), undefined);
 });
 

@@ -1,7 +1,7 @@
 /** What a node reports to probes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checksOf } from '../../src/embed/readiness.ts';
+import { checksOf } from '../../src/embed/serving/readiness.ts';
 import type { NodeStatus } from '../../src/node/index.ts';
 
 function faultsOf(status: Partial<NodeStatus>, quarantined?: string): string[] {

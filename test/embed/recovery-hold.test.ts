@@ -1,7 +1,7 @@
 /** What holders, workers and operators see of a recovery. The tests mostly wait for the hold. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { openOperatorLink } from '../../src/embed/replica/operator-link.ts';
+import { openOperatorLink } from '../../src/embed/backends/replica/operator-link.ts';
 import { connect, statusOf, type HoldfastNode, type JobRun } from '../../src/index.ts';
 import type { WatchOptions } from '../../src/index.ts';
 import { recoveryNote } from '../../src/system/index.ts';
@@ -23,16 +23,22 @@ async function withRoles(service: Service, role: string, count: number): Promise
   return service.withRole(role);
 }
 
-/** Ends all other replicas as a crash does, and has the survivor recover the cluster. */
-async function recover(service: Service, survivor: HoldfastNode): Promise<void> {
+/**
+ * Ends all other replicas as a crash does, and has the survivor recover the cluster. Resolves to
+ * its successors, which start first, since the hold runs while the cluster waits for their votes.
+ */
+async function recover(service: Service, survivor: HoldfastNode, successors = 2) {
   const { clusterId } = survivor.status();
   const others = [...service.running].filter((one) => one !== survivor);
   await service.stop(others, { handOver: 0 });
+  await until('no leader', () => survivor.status().leader === undefined);
+  const starting = service.startMany(successors);
   const link = openOperatorLink('holdfast', undefined);
   await until('the recovery', async () => {
     await link.ask(survivor.address, clusterId);
     return survivor.status().role === 'leader' && survivor.status().clusterId !== clusterId;
   }).finally(link.close);
+  return await starting;
 }
 
 /** A client that does not follow a recovery, and so trusts its sessions until their TTL ends. */
@@ -63,7 +69,7 @@ async function waitsForFormerHolders(): Promise<void> {
   jobs.queue('mail').work((data, run) => runs.push([data, follows(run, former.run)]));
   await until('the schedule', () => ticks.length > 0);
   await registry.get('caught up');
-  await recover(service, survivor);
+  const successors = await recover(service, survivor);
 
   const taken = ['mail', 'unrelated', 'own'].map(async (name) => {
     const { token } = await registry.acquire(name, {});
@@ -73,12 +79,11 @@ async function waitsForFormerHolders(): Promise<void> {
   const recovering = { code: 'locked', fields: { reason: 'recovering' } };
   await assert.rejects(registry.lock('other', { try: true }), recovering);
   await assert.rejects(registry.lock('other', { wait: 700 }), { code: 'lock-timeout' });
-  // Keys, new jobs, new schedules and new replicas do not wait, also behind waiting locks.
+  // Keys, new jobs and new schedules do not wait, also behind waiting locks.
   await registry.put('k', 'written');
   await jobs.queue('mail').add('second');
   jobs.cron('new', '0 0 1 1 *', () => undefined);
   await jobs.runNow('new');
-  const successors = await service.startMany(2);
   await assert.rejects(successors[0]!.registry.lock('other', { try: true }), recovering);
   ticks.length = 0;
 
@@ -97,7 +102,7 @@ async function waitsForFormerHolders(): Promise<void> {
 }
 
 async function reportsTheLoss(): Promise<void> {
-  await using service = new Service();
+  await using service = new Service({ http: true });
   const [survivor] = (await service.startMany(3)) as [HoldfastNode];
   await withRoles(service, 'voter', 3);
   assert.equal(survivor.status().replica!.recovery, undefined);
@@ -108,7 +113,7 @@ async function reportsTheLoss(): Promise<void> {
     const [own] = await statusOf({ endpoints: [survivor.address] });
     return own!.status!.revision >= modRevision;
   });
-  await recover(service, survivor);
+  const [heir] = (await recover(service, survivor)) as [HoldfastNode];
   const recovery = survivor.status().replica!.recovery!;
   assert.equal(recovery.keptRevision, modRevision);
   assert.ok(recovery.keptDate > beforeWrite - 1_000 && recovery.keptDate < recovery.date);
@@ -118,7 +123,6 @@ async function reportsTheLoss(): Promise<void> {
   assert.ok(service.log.some((line) => line.includes(`${note}. Locks and jobs wait 15 s`)));
   assert.equal(recoveryNote(recovery, recovery.date + DAY_MS), '');
 
-  const heir = await service.start({ http: true });
   await service.stop([survivor]);
   assert.deepEqual(heir.status().replica!.recovery, recovery);
   // The hold has passed to the new leader.
@@ -136,7 +140,7 @@ async function waitsForUnknownHolders(): Promise<void> {
   await service.startMany(3);
   const [spare] = (await withRoles(service, 'spare', 1)) as [HoldfastNode];
   await using former = await cutOffHolder(service.leader!);
-  await recover(service, spare);
+  await recover(service, spare, 0);
   assert.match(recoveryNote(spare.status().replica!.recovery, Date.now()), /all earlier data/);
   const runs: boolean[] = [];
   spare.jobs.queue('mail').work((_, run) => runs.push(follows(run, former.run)));

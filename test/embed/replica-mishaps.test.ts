@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { vacantAfterMs } from '../../src/embed/replica/vacancy.ts';
+import { openOperatorLink } from '../../src/embed/backends/replica/operator-link.ts';
 import { FileLogStore, saveBackup, type HoldfastNode } from '../../src/index.ts';
 import { freePorts } from '../support/ports.ts';
 import { until } from '../support/until.ts';
@@ -16,49 +16,54 @@ const directory = mkdtempSync(join(tmpdir(), 'holdfast-'));
 after(() => rmSync(directory, { recursive: true }));
 
 const own = (i: number) => ({ store: new FileLogStore({ path: join(directory, `${i}`) }) });
-const at = (host: string, address: string) => ({ listen: { host, port: 1 }, address });
 
 const logged = ({ log }: Service, pattern: RegExp) =>
   until(String(pattern), () => log.some((line) => pattern.test(line)));
 
-/** Ends the replicas without a hand-over, and starts empty ones at their addresses. */
-async function crash(service: Service, nodes: readonly HoldfastNode[]): Promise<HoldfastNode[]> {
-  await service.stop(nodes, { handOver: 0 });
-  return await service.startMany(nodes.length, (i) => ({ listen: nodes[i]!.address }));
+/**
+ * Ends all but the survivor without a hand-over, and starts empty replicas at their addresses. Runs
+ * `holdfast recover` once the log advises it.
+ */
+async function crashAndRecover(service: Service, survivor: HoldfastNode): Promise<HoldfastNode[]> {
+  const { clusterId } = survivor.status();
+  const lost = [...service.running].filter((node) => node !== survivor);
+  await service.stop(lost, { handOver: 0 });
+  const starting = service.startMany(lost.length, (i) => ({ listen: lost[i]!.address }));
+  await logged(service, /^warn this replica waits: no leader .*`holdfast recover --endpoints /);
+  assert.deepEqual([service.running.size, survivor.status().clusterId], [1, clusterId]);
+  const link = openOperatorLink('holdfast', undefined);
+  await link.ask(survivor.address, clusterId).finally(link.close);
+  return await starting;
 }
 
 void describe('mishaps', { concurrency: true }, () => {
-  test('[REPLICA-123] the survivor of three recovers, with data and higher tokens', async () => {
+  test('[DURABLE-3] the survivor of three waits for `recover`, and keeps its data', async () => {
     await using service = new Service();
-    const nodes = await service.startMany(3);
+    await service.startMany(3);
     const survivor = service.leader!;
     await survivor.registry.put('kept', 'yes');
     const { token } = await survivor.registry.lock('l');
-    const lost = nodes.filter((node) => node !== survivor);
-    for (const { registry } of [survivor, ...(await crash(service, lost))]) {
+    for (const { registry } of [survivor, ...(await crashAndRecover(service, survivor))]) {
       assert.equal((await registry.get('kept', { timeout: '20s' }))?.text(), 'yes');
     }
     assert.ok((await survivor.registry.lock('other')).token > token + 1_000_000);
-    await logged(service, /^warn a majority of the voters is gone/);
+    await logged(service, /^warn an operator has run `holdfast recover/);
   });
 
-  test('[REPLICA-123] a spare that survives alone begins with the file of `restore`', async () => {
+  test('[REPLICA-78] a recovered spare begins with the file of `restore`', async () => {
     const restore = join(directory, 'backup');
-    await using original = new Service();
+    await using original = new Service({ voters: 1 });
     const first = await original.start();
     await first.registry.put('kept', 'yes');
     await saveBackup(first.backup(), restore);
     await using service = new Service({ voters: 1, restore });
-    const nodes = await service.startMany(3);
+    await service.startMany(3);
     await until('a spare', () => service.withRole('spare').length === 1);
     const [spare] = service.withRole('spare');
-    await crash(
-      service,
-      nodes.filter((node) => node !== spare),
-    );
+    await crashAndRecover(service, spare!);
     assert.equal((await spare!.registry.get('kept', { timeout: '20s' }))?.text(), 'yes');
     await spare!.jobs.queue('mail').add('first');
-    await logged(service, /^warn a majority of the voters is gone/);
+    await logged(service, /^warn an operator has run `holdfast recover/);
   });
 
   test('[REPLICA-122] [REPLICA-126] a voter on disk stops at once, and is missed', async () => {
@@ -69,20 +74,20 @@ void describe('mishaps', { concurrency: true }, () => {
     await service.stop([stops]);
     assert.ok(stays!.status().membership!.voters.some((id) => id === stops.id));
     await service.stop([dies!], { handOver: 0 });
-    await logged(service, RegExp(`^warn calls have failed .*${dies!.id} at .*holdfast recover`));
+    await logged(service, RegExp(`^warn this replica waits: .*${dies!.id} at .*holdfast recover`));
     await service.start({ ...own(nodes.indexOf(stops)), listen: stops.address });
     await stays!.registry.put('k', 'v', { timeout: '20s' });
   });
 });
 
 void describe('deploys that cannot succeed', { concurrency: true }, () => {
-  test('[REPLICA-126] on one machine, a replica with a new name warns of the old one', async () => {
+  test('[DURABLE-2] on one machine, a replica with a new name does not begin empty', async () => {
     const [first, next] = await freePorts(2);
     await using service = new Service({ discover: `local:${first}-${next}` });
     await service.start({ listen: `127.0.0.1:${first}` });
-    assert.ok(!service.log.some((line) => /another clusterName/.test(line)));
-    await service.start({ listen: `127.0.0.1:${next}`, clusterName: 'renamed' });
-    await logged(service, RegExp(`^warn the replica at \\S+:${first} has another clusterName`));
+    service.start({ listen: `127.0.0.1:${next}`, clusterName: 'renamed' }).catch(() => undefined);
+    await logged(service, /^warn this replica waits: .*--cluster renamed`/);
+    assert.equal(service.running.size, 1);
   });
 
   const tls = { ca: pem('ca'), cert: pem('a'), key: pem('a') };
@@ -99,10 +104,4 @@ void describe('deploys that cannot succeed', { concurrency: true }, () => {
       await logged(service, advice);
     });
   }
-});
-
-test('[REPLICA-125] closed ports prove nothing to a replica that hides on loopback', () => {
-  assert.equal(vacantAfterMs('memory', at('127.0.1.1', 'web-1:1')), undefined);
-  assert.equal(vacantAfterMs('memory', at('127.0.0.1', 'localhost:1')), 10_000);
-  assert.ok(vacantAfterMs('file', at('0.0.0.0', '10.0.0.1:1'))! > 60_000);
 });

@@ -1,15 +1,15 @@
-/** Replicas with late DNS, DNS servers of their own, and settings from the environment. */
+/** Replicas with late DNS, and DNS servers of their own. */
 import assert from 'node:assert/strict';
 import dns from 'node:dns';
 import { readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { describe, test } from 'node:test';
-import { resolveDiscovery } from '../../src/embed/replica/options.ts';
 import { connect, Holdfast, MemoryLogStore, type ReplicaOptions } from '../../src/index.ts';
 import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { startDnsServer } from './support/dns-server.ts';
 import { nodeWorker } from './support/thread-parts.ts';
+import { withInit } from './support/init.ts';
 
 /** Stands in for the system resolver, so that no query leaves this machine. */
 const SYSTEM_HOSTS = new Map([
@@ -29,7 +29,9 @@ const freePort = async () => (await freeAddresses(1))[0]!.split(':')[1]!;
 
 function start(options: Partial<ReplicaOptions> & Pick<ReplicaOptions, 'discover'>) {
   const store = new MemoryLogStore();
-  return Holdfast.start({ create: true, store, handOver: 0, log: () => {}, ...options });
+  // To a node, the names of these tests are beyond loopback.
+  const common = { voters: 1, store, handOver: 0, insecure: true, log: () => {} };
+  return Holdfast.start({ ...common, ...options });
 }
 
 async function probe(address: string, path: string): Promise<string> {
@@ -37,23 +39,22 @@ async function probe(address: string, path: string): Promise<string> {
   return response === undefined ? 'no response' : `${response.status} ${await response.text()}`;
 }
 
-function createUntil(create: string): number {
-  const store = new MemoryLogStore();
-  return resolveDiscovery({ discover: ['127.0.0.1:1'], create, store }).createUntil;
+async function resolvesTargets(): Promise<void> {
+  using server = await startDnsServer();
+  const port = await freePort();
+  server.hosts.set('m1.node.test', '127.0.0.1').set('alias.node.test', '127.0.0.1');
+  server.targets.push(`m1.node.test:${port}`);
+  const discover = `srv://${server.address}/app.service.test`;
+  const tls = { ca: pem, cert: pem, key: pem };
+  await using node = await withInit(start({ discover, tls }), [`m1.node.test:${port}`], { tls });
+  assert.equal(node.address, `m1.node.test:${port}`);
+  await node.registry.put('k', 'v');
+  await using client = await connect({ discover, tls });
+  assert.equal((await client.registry.get('k'))?.text(), 'v');
+  await assert.rejects(connect({ endpoints: [`alias.node.test:${port}`], tls }), {
+    code: 'wrong-certificate',
+  });
 }
-
-void test('[REPLICA-110] create takes the text of an environment variable', () => {
-  assert.deepEqual(['true', 'False', '0', '2030-01-31', '2030-01-31T18:00Z'].map(createUntil), [
-    Infinity,
-    -Infinity,
-    -Infinity,
-    Date.UTC(2030, 0, 31),
-    Date.UTC(2030, 0, 31, 18),
-  ]);
-  for (const wrong of ['', 'undefined', '2', '2030-01-31T18:00']) {
-    assert.throws(() => createUntil(wrong), { code: 'invalid-argument', message: /also as text/ });
-  }
-});
 
 void describe('with real replicas', { concurrency: true }, () => {
   for (const port of ['separate', "replica's"]) {
@@ -75,7 +76,7 @@ void describe('with real replicas', { concurrency: true }, () => {
       } finally {
         list([]);
         listed = Promise.resolve([own]);
-        await using _ = await starting;
+        await using _ = await withInit(starting, [own]);
         await gives('/readyz', /^200/);
       }
     });
@@ -88,27 +89,17 @@ void describe('with real replicas', { concurrency: true }, () => {
     assert.equal(await probe(listen, '/livez'), 'no response');
   });
 
-  void test('[REPLICA-112] the server resolves targets, and TLS verifies their names', async () => {
-    using server = await startDnsServer();
-    const port = await freePort();
-    server.hosts.set('m1.node.test', '127.0.0.1').set('alias.node.test', '127.0.0.1');
-    server.targets.push(`m1.node.test:${port}`);
-    const discover = `srv://${server.address}/app.service.test`;
-    const tls = { ca: pem, cert: pem, key: pem };
-    await using node = await start({ discover, tls });
-    assert.equal(node.address, `m1.node.test:${port}`);
-    await node.registry.put('k', 'v');
-    await using client = await connect({ discover, tls });
-    assert.equal((await client.registry.get('k'))?.text(), 'v');
-    await assert.rejects(connect({ endpoints: [`alias.node.test:${port}`], tls }), {
-      code: 'wrong-certificate',
-    });
-  });
+  void test(
+    '[REPLICA-112] the server resolves targets, and TLS verifies their names',
+    resolvesTargets,
+  );
 
   void test('[REPLICA-112] the system resolves what the server does not', async () => {
     using server = await startDnsServer();
-    server.targets.push(`system.test:${await freePort()}`);
-    await using node = await start({ discover: `srv://${server.address}/app.service.test` });
+    const port = await freePort();
+    server.targets.push(`system.test:${port}`);
+    const starting = start({ discover: `srv://${server.address}/app.service.test` });
+    await using node = await withInit(starting, [`127.0.0.1:${port}`]);
     server.isSilent = true;
     await using client = await connect({ endpoints: [node.address] });
     await client.registry.put('k', 'v');
@@ -117,10 +108,13 @@ void describe('with real replicas', { concurrency: true }, () => {
   void test('[REPLICA-112] a program reaches its Worker by the name of a target', async () => {
     using server = await startDnsServer();
     server.hosts.set('worker.node.test', '127.0.0.1');
-    server.targets.push(`worker.node.test:${await freePort()}`);
+    const port = await freePort();
+    server.targets.push(`worker.node.test:${port}`);
     const discover = `srv://${server.address}/app.service.test`;
-    const thread = nodeWorker({ discover, create: 'true', handOver: 0 });
-    await using node = await Holdfast.start({ thread, log: () => {} });
+    const thread = nodeWorker({ discover, voters: 1, handOver: 0, insecure: true });
+    await using node = await withInit(Holdfast.start({ thread, log: () => {} }), [
+      `127.0.0.1:${port}`,
+    ]);
     await node.registry.put('k', 'v');
   });
 });

@@ -21,6 +21,7 @@ import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { startCluster } from './support/cluster.ts';
 import { Service } from './support/replicas.ts';
+import { withInit } from './support/init.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
 const pem = (name: string) => readFileSync(new URL(`${name}.pem`, FIXTURES), 'utf8');
@@ -73,7 +74,7 @@ async function termOf(node: HoldfastNode): Promise<number> {
 
 function startBriefly(discover: () => Promise<string[]>): Promise<HoldfastNode> {
   const signal = AbortSignal.timeout(1_000);
-  return Holdfast.start({ discover, create: true, store: new MemoryLogStore(), signal });
+  return Holdfast.start({ discover, store: new MemoryLogStore(), signal });
 }
 
 const cases = new Map<string, () => Promise<void>>();
@@ -84,7 +85,7 @@ cases.set(
     const machine = counter();
     await using service = new Service({ machines: { counter: machine }, http: true });
     const old = await service.startMany(6, zones);
-    assert.equal(service.log.filter((line) => /^warn .*bootstrapped/.test(line)).length, 1);
+    assert.equal(service.log.filter((line) => /^warn .*begins the cluster/.test(line)).length, 1);
     await until('roles', () => service.withRole('spare').length === 2);
     const zonesOfVoters = () => service.withRole('voter').map((one) => one.status().replica!.zone);
     assert.deepEqual(zonesOfVoters().toSorted(), ['x', 'y', 'z']);
@@ -145,9 +146,9 @@ cases.set(
 );
 
 cases.set(
-  '[REPLICA-5] [REPLICA-6] a lost majority blocks, and a new cluster has higher tokens',
+  '[REPLICA-5] [REPLICA-6] [DURABLE-5] a lost majority blocks, and a new cluster has higher tokens',
   async () => {
-    await using service = new Service({ manualRecovery: true });
+    await using service = new Service();
     const [first, ...others] = await service.startMany(3);
     const { token } = await first!.registry.lock('l');
     const term = await termOf(service.leader!);
@@ -162,14 +163,12 @@ cases.set(
     await until('no leader', () => service.leader === undefined);
     const starting = service.start();
     assert.ok(await isPending(starting, 9_000));
-    await logged(service, /^warn not ready.*a cluster exists at/);
+    await logged(service, /^warn this replica waits: a cluster exists at.*holdfast recover/);
     assert.equal(first!.status().replica!.waitsFor, '');
     await saveBackup(first!.backup({ consistency: 'local' }), file);
 
-    await using empty = new Service();
-    await using restored = new Service({ restore: file });
-    await using forbidden = new Service({ create: new Date(Date.now() - 1) });
-    const waiting = isPending(forbidden.start(), 9_000);
+    await using empty = new Service({ voters: 1 });
+    await using restored = new Service({ restore: file, voters: 1 });
     const [fresh, again] = await Promise.all([empty.start(), restored.start()]);
     rmSync(directory, { recursive: true });
     assert.equal(await fresh.registry.get('kept'), undefined);
@@ -178,8 +177,6 @@ cases.set(
       assert.ok((await node.registry.lock('l')).token > token);
       assert.ok((await termOf(node)) > term);
     }
-    assert.ok(await waiting);
-    await logged(forbidden, /`create` does not allow/);
   },
 );
 
@@ -189,9 +186,9 @@ cases.set('[REPLICA-6] a backup of fixed peers is restored above an empty cluste
   const store = new MemoryLogStore();
   await using fixed = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store });
   await saveBackup(fixed.backup(), restore);
-  await using empty = new Service();
+  await using empty = new Service({ voters: 1 });
   const { token } = await (await empty.start()).registry.lock('l');
-  await using restored = new Service({ restore });
+  await using restored = new Service({ restore, voters: 1 });
   const { registry } = await restored.start();
   rmSync(directory, { recursive: true });
   assert.ok((await registry.lock('l')).token > token);
@@ -203,7 +200,7 @@ cases.set('[REPLICA-114] a second restore of a young backup has higher tokens', 
   await using original = new Service();
   await saveBackup((await original.start()).backup(), restore);
   const tokenOfRestore = async (): Promise<number> => {
-    await using restored = new Service({ restore });
+    await using restored = new Service({ restore, voters: 1 });
     return (await (await restored.start()).registry.lock('l')).token;
   };
   const [first, second] = [await tokenOfRestore(), await tokenOfRestore()];
@@ -252,14 +249,14 @@ cases.set(
 cases.set(
   '[REPLICA-9] the shared certificate admits replicas, and closed access needs it',
   async () => {
-    await using plain = new Service();
+    await using plain = new Service({ voters: 1 });
     await using service = new Service({ tls: tlsOf('a'), voters: 1 });
     const [alone, nodes] = await Promise.all([plain.start(), service.startMany(3)]);
     for (const { registry } of [alone, nodes[0]!]) {
       await registry.access.addUser('ops', { roles: ['root'], password: 'o' });
     }
-    await assert.rejects(alone.registry.access.close(), /replicas with a secret, or with tls/);
-    await nodes[0]!.registry.access.close();
+    await assert.rejects(alone.registry.access.enableAuth(), /deploy the replicas with tls/);
+    await nodes[0]!.registry.access.enableAuth();
     for (const node of nodes) {
       assert.throws(() => node.renewCertificates(tlsOf('b')), /admit only the same subject/);
       node.renewCertificates(tlsOf('a'));
@@ -304,7 +301,7 @@ cases.set(
     await before[0]!.registry.put('k', 'v');
     await using client = await connect({ discover: service.discover });
     await service.stop(before, { handOver: 0 });
-    const after = await service.startMany(3, (i) => ({ store: stores[i]!, create: false }));
+    const after = await service.startMany(3, (i) => ({ store: stores[i]! }));
     assert.deepEqual(
       after.map(({ id }) => id),
       before.map(({ id }) => id),
@@ -315,9 +312,8 @@ cases.set(
 
 cases.set('[REPLICA-12] replicas take the free addresses of one list', async () => {
   const discover = await freeAddresses(3);
-  const start = () =>
-    Holdfast.start({ discover, create: true, store: new MemoryLogStore(), log: () => {} });
-  const nodes = await Promise.all(discover.map(start));
+  const start = () => Holdfast.start({ discover, store: new MemoryLogStore(), log: () => {} });
+  const nodes = await withInit(Promise.all(discover.map(start)), discover);
   await Promise.all(nodes.map((node) => node.stop({ handOver: 0 })));
   assert.deepEqual(nodes.map(({ address }) => address).toSorted(), discover.toSorted());
 });

@@ -134,7 +134,7 @@ test('[API-940] a client with a login follows each restore of the same backup', 
   await old.registry.access.addUser('ops', { roles: ['root'] });
   const { token } = await old.registry.access.createToken('ops');
   await using client = await connect({ endpoints: [a], token });
-  await client.registry.access.close();
+  await client.registry.access.enableAuth();
   const backup = await backupOf(old);
   await old.stop();
   let revision = 0;

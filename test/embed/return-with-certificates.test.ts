@@ -39,12 +39,13 @@ async function start(
   initialMembers: readonly string[],
   peerCertificates: ServerTls['peerCertificates'],
   settings: RegistryNodeOptions['settings'] = {},
+  store = new MemoryLogStore(),
 ): Promise<HoldfastNode> {
   const node = await Holdfast.start({
     id,
     listen: listen[id]!,
     peers: Object.fromEntries(initialMembers.map((one) => [one, listen[one]!])),
-    store: new MemoryLogStore(),
+    store,
     tls: { ca, cert: pem(id), key: pem(id), ...(peerCertificates && { peerCertificates }) },
     settings: { ...SETTINGS, ...settings },
     // The first call waits for the handshakes and the election of three nodes on one busy thread.
@@ -91,8 +92,11 @@ for (const rule of thirdOf(RULES)) {
 }
 
 test('[NODE-114] a node joins though none of the initial members is left', async () => {
-  const a = await start('a', ['a'], 'id');
-  await a.registry.put('k', 'kept');
+  const store = new MemoryLogStore();
+  const alone = await start('a', ['a'], 'id', {}, store);
+  await alone.registry.put('k', 'kept');
+  await alone.stop();
+  const a = await start('a', [], 'id', {}, store);
   await a.addMember({ id: 'b', address: listen.b! });
   const b = await start('b', [], 'id');
   await votes('b');

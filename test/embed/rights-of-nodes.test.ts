@@ -12,7 +12,7 @@ test('[SM-125] a program acts as a node at once, also where access was closed', 
   const peers = Object.fromEntries(ids.map((id, i) => [id, addresses[i]!]));
   const stores = new Map(ids.map((id) => [id, new MemoryLogStore()]));
   const start = (id: string): Promise<HoldfastNode> =>
-    Holdfast.start({ id, peers, store: stores.get(id)!, settings: SETTINGS });
+    Holdfast.start({ id, peers, store: stores.get(id)!, settings: SETTINGS, insecure: true });
   const nodes = await Promise.all(ids.map(start));
   try {
     const { access } = nodes[0]!.registry;
@@ -22,7 +22,7 @@ test('[SM-125] a program acts as a node at once, also where access was closed', 
         () => false,
       );
     await until('users can be added', added);
-    await access.close();
+    await access.enableAuth();
     for (const at of [0, 1, 2]) {
       await nodes[at]!.stop();
       nodes[at] = await start(ids[at]!);
@@ -49,7 +49,7 @@ test('[SM-151] without certificates, too, nodes compare and repair replicas', as
     (await node!.verify()).members.map(({ state }) => state);
   // The connections to the others stay open, and are older than the closed access.
   assert.deepEqual(await states(), ['equal', 'equal', 'equal']);
-  await access.close();
+  await access.enableAuth();
   assert.deepEqual(await states(), ['equal', 'equal', 'equal']);
   await node!.quarantine('b');
   await node!.endQuarantine('b');

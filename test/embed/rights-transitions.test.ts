@@ -15,7 +15,6 @@ import { SETTINGS, startCluster } from './support/cluster.ts';
 
 /** A node that waits for a leader does not respond, so calls that should fail get little time. */
 const IN_VAIN_MS = 500;
-const PATIENT_MS = 20_000;
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /**
@@ -41,6 +40,9 @@ async function restartedAlone(
   await node.registry.revision();
   const saving = mock.method(store, 'saveSnapshot');
   if (end === 'crash') saving.mock.mockImplementation(() => Promise.reject(new Error('no power')));
+  // As the leader, it has applied the end of its own session when it saves its last snapshot.
+  if (node.status().role !== 'leader') await node.transfer('a');
+  await node.stop();
   await cluster[Symbol.asyncDispose]();
   saving.mock.restore();
   const [a, b, c] = cluster.endpoints as [string, string, string];
@@ -48,6 +50,7 @@ async function restartedAlone(
   return await Holdfast.start({
     id: 'a',
     peers: { a, b, c },
+    insecure: true,
     store,
     settings: SETTINGS,
     ...gateways,
@@ -98,8 +101,10 @@ function isRejection(error: unknown): false {
 }
 
 const nothing = (): Promise<void> => Promise.resolve();
-const close = (node: HoldfastNode): Promise<void> => node.registry.access.close();
+const close = (node: HoldfastNode): Promise<void> => node.registry.access.enableAuth();
 const ALL_WAYS = ['read', 'watch', 'quarantine', 'etcd', 'page', 'cluster'];
+/** Keys are not read from a state that may be older than before the restart: see [NODE-983]. */
+const WAYS_BEFORE_REPLAY = ['watch', 'quarantine', 'cluster'];
 
 /** `npm run test:long` runs it. */
 const skip = process.env['HOLDFAST_LONG'] === undefined;
@@ -131,7 +136,7 @@ test('[SM-153] a restarted node serves users if its log changes no rights', { sk
   await using node = await restartedAlone(create, async ({ registry }) => {
     await registry.put('pay/other', '');
   });
-  assert.deepEqual(await waysIn(node.address, PATIENT_MS, token), ALL_WAYS);
+  assert.deepEqual(await waysIn(node.address, 3_000, token), WAYS_BEFORE_REPLAY);
   assert.deepEqual(await waysIn(node.address, IN_VAIN_MS), []);
 });
 
@@ -150,7 +155,7 @@ test('[SM-153] a restarted node serves all clients if access stays open', async 
   await using node = await restartedAlone(nothing, ({ registry }) =>
     registry.access.addRole('new'),
   );
-  assert.deepEqual(await waysIn(node.address, PATIENT_MS), ALL_WAYS);
+  assert.deepEqual(await waysIn(node.address, 3_000), WAYS_BEFORE_REPLAY);
 });
 
 test('[SM-153] a node with an empty store admits no client before it is filled', async () => {
@@ -187,7 +192,7 @@ test('[SM-154] a session from before the rise of the level is not that of guests
   await access.addRole('public');
   await access.addUser('ops', { roles: ['root'] });
   await access.createToken('ops');
-  await access.close({ guestRoles: ['public'] });
+  await access.enableAuth({ guestRoles: ['public'] });
   await assert.rejects(guest.registry.closeSession(lock.session), { code: 'denied' });
   await guest.registry.closeSession(ofGuest.id);
 });
@@ -208,7 +213,7 @@ test('[SM-154] a user claims a session of guests by renewing it in an open clust
   };
   for (const id of [1001, 1002]) await lease('grant', id);
   assert.equal(await lease('keepalive', 1001, token), '60');
-  await access.close();
+  await access.enableAuth();
   assert.equal(await lease('keepalive', 1001, token), '60');
   for (let i = 0; i < 2; i++) assert.equal(await lease('keepalive', 1002, token), undefined);
 });
@@ -220,7 +225,7 @@ test('[SM-125] the program of a node stays a node while that is reinstalled', as
   const { access } = a.registry;
   await access.addUser('ops', { roles: ['root'] });
   await access.createToken('ops');
-  await access.close();
+  await access.enableAuth();
   const lock = await c.registry.lock('nightly');
   const { storeId } = c.status();
   const reinstalled = a.reinstall('c', { timeout: '20s' });

@@ -9,7 +9,8 @@ import { after, test } from 'node:test';
 import { inspect } from 'node:util';
 import { connect } from '../../src/client/index.ts';
 import { Holdfast, MemoryLogStore, type StartOptions } from '../../src/index.ts';
-import { certificatesIn, secretFromVariables, secretTls } from '../../src/wire/index.ts';
+import { certificatesIn, metricsTokensOf } from '../../src/wire/index.ts';
+import { secretFromVariables, secretTls } from '../../src/wire/index.ts';
 import { firstValidKey } from '../../src/wire/secret-certificates.ts';
 import { lacks } from '../support/tools.ts';
 import { failure } from './support/failure.ts';
@@ -62,7 +63,9 @@ test('[SECRET-1] openssl verifies the chain', { skip: lacks('openssl') }, () => 
 test('[SECRET-2] a secret means the same however it was pasted or saved', () => {
   const expected = [...authorities(SECRET), ...authorities(OTHER)];
   const pasted = `\ufeff${SECRET} ,\n${OTHER},\r\n`;
-  const saved = [file('utf8', pasted), file('utf16', Buffer.from(pasted, 'utf16le'))].map((path) =>
+  const utf16 = Buffer.from(pasted, 'utf16le');
+  const bigEndian = Buffer.from(utf16).swap16();
+  const saved = [file('utf8', pasted), file('le', utf16), file('be', bigEndian)].map((path) =>
     secretFromVariables({ HOLDFAST_SECRET: '', HOLDFAST_SECRET_FILE: path }),
   );
   const ofVariable = secretFromVariables({ HOLDFAST_SECRET: pasted });
@@ -70,6 +73,14 @@ test('[SECRET-2] a secret means the same however it was pasted or saved', () => 
     assert.deepEqual(authorities(form), expected);
   }
   assert.equal(secretFromVariables({ HOLDFAST_SECRET: '' }), undefined);
+});
+
+test('[SECRET-2] a file that cannot be decoded never gives another secret', () => {
+  const utf16 = Buffer.from(`\ufeff${SECRET}`, 'utf16le');
+  for (const bytes of [utf16.subarray(2), Buffer.concat([utf16, Buffer.from('a')])]) {
+    const secret = secretFromVariables({ HOLDFAST_SECRET_FILE: file('damaged', bytes) });
+    assert.throws(() => authorities(secret), /save its file as UTF-8/);
+  }
 });
 
 test('[SECRET-2] [SECRET-7] an unusable secret is rejected, and not quoted', async () => {
@@ -85,7 +96,7 @@ test('[SECRET-2] [SECRET-7] an unusable secret is rejected, and not quoted', asy
   ];
   for (const [options, rule] of cases) {
     assert.throws(() => Holdfast.check({ ...single(), ...options }), rule);
-    const replica = { discover: () => [], create: false, store: new MemoryLogStore() };
+    const replica = { discover: () => [], store: new MemoryLogStore() };
     const calls = [
       Holdfast.start({ ...single(), ...options }),
       Holdfast.start({ ...replica, ...options }),
@@ -106,11 +117,7 @@ test('[SECRET-2] [SECRET-7] an unusable secret is rejected, and not quoted', asy
   );
 });
 
-function warnings(options: Partial<StartOptions>): string[] {
-  const lines: string[] = [];
-  Holdfast.check({ ...single(), ...options, log: (_level, line) => void lines.push(line) });
-  return lines.filter((line) => line.includes('beyond loopback'));
-}
+const check = (options: Partial<StartOptions>) => Holdfast.check({ ...single(), ...options });
 
 test('[SECRET-8] `check` knows which options leave a port open', () => {
   const { ca, cert, key } = tlsOf(SECRET);
@@ -123,9 +130,10 @@ test('[SECRET-8] `check` knows which options leave a port open', () => {
     { http: { listen } },
   ];
   for (const options of open) {
-    assert.equal(warnings(options).length, 1, inspect(options));
-    assert.deepEqual(warnings({ ...options, insecure: true }), []);
-    assert.throws(() => warnings({ ...options, insecure: false }), { code: 'invalid-argument' });
+    const rejection = { code: 'invalid-argument', message: /beyond loopback/ };
+    assert.throws(() => check(options), rejection, inspect(options));
+    assert.throws(() => check({ ...options, insecure: false }), rejection);
+    check({ ...options, insecure: true });
   }
   const closed = [
     { listen: 'localhost:7400', advertise: listen },
@@ -134,6 +142,13 @@ test('[SECRET-8] `check` knows which options leave a port open', () => {
     { listen, tls: { ca, cert, key } },
     { http: { listen, page: false } },
   ];
-  for (const options of closed) assert.deepEqual(warnings({ ...options, insecure: false }), []);
-  assert.throws(() => warnings({ insecure: 'false' as never }), /true or false/);
+  for (const options of closed) check(options);
+  for (const name of ['insecure', 'publicMetrics'])
+    assert.throws(() => check({ [name]: 'false' }), RegExp(`${name} must be true or false`));
+});
+
+test('[SECRET-1400] the derivation of the token for metrics is fixed', () => {
+  // Computed with Python's `hmac`.
+  const vector = '70d7533ba3d6cf2b4af3f80e2385840a4ffc7e09488c44e1eed522a9c3de2b7d';
+  assert.deepEqual(metricsTokensOf(` ${SECRET}\n`), [vector]);
 });

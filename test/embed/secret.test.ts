@@ -17,6 +17,7 @@ import { until } from '../support/until.ts';
 import { failure } from './support/failure.ts';
 import { Service } from './support/replicas.ts';
 import { counterOf } from './support/thread-parts.ts';
+import { withInit } from './support/init.ts';
 
 const [OLD, NEW] = ['o'.repeat(32), 'n'.repeat(32)];
 const SLOW = { timeout: '30s' };
@@ -56,10 +57,14 @@ test('[SECRET-3] fixed peers and a client share a secret, and nothing expires', 
 
 test('[SECRET-3] a replica on its own thread takes a secret', async () => {
   const { port1: faults } = new MessageChannel();
-  const options = { discover: await freeAddresses(1), create: true, secret: OLD };
+  const options = { discover: await freeAddresses(1), voters: 1, secret: OLD };
   const program = new URL('support/thread-node.js', import.meta.url);
   const thread = new Worker(program, { workerData: { options, faults }, transferList: [faults] });
-  await using node = await Holdfast.start({ thread, log() {} });
+  await using node = await withInit(
+    Holdfast.start({ thread, log() {} }),
+    options.discover,
+    options,
+  );
   await node.registry.put('k', 'v', SLOW);
   await assert.rejects(connect({ endpoints: [node.address], secret: NEW }), /another secret/);
 });
@@ -117,12 +122,10 @@ void describe('outsiders', { concurrency: 8 }, () => {
     });
 
     test(`[SECRET-5] a replica with ${name} waits, and bootstraps nothing`, async () => {
-      await using service = new Service();
+      await using service = new Service({ voters: 1 });
       const [member, outsider] = [recorder(), recorder()];
       const node = await service.start({ secret: ours, log: member.log });
       service.start({ secret, log: outsider.log }).catch(() => undefined);
-      // A closed port would allow a bootstrap after 13 s.
-      await sleep(16_000);
       await outsider.shows(RegExp(`^warn not ready.*${reason.source}.*OLD,NEW.*roll it back`));
       await member.shows(reason);
       assert.deepEqual([service.running.size, node.members().length], [1, 1]);
@@ -180,32 +183,19 @@ test('[SECRET-6] three deploys replace the secret under load', async () => {
   await assert.rejects(connect({ discover, secret: OLD }), /another secret/);
 });
 
-test('[SECRET-8] an open port fails the start before it is opened, or warns once', async () => {
+test('[SECRET-8] an open port fails the start before it is opened, unless `insecure`', async () => {
   const [port] = await freePorts(1);
   const listen = `${FAR}:${port}`;
   const rule = /beyond loopback.*HOLDFAST_SECRET.*openssl rand -hex 32.*HOLDFAST_INSECURE=true/;
-  const replica = { discover: [listen], create: true };
+  const replica = { discover: [listen] };
   for (const options of [{ id: 'a', listen }, replica, { ...replica, listen }]) {
     const { log, all } = recorder();
     const start = (insecure?: boolean) =>
       Holdfast.start({ ...options, insecure, log, store: new MemoryLogStore() });
-    await assert.rejects(start(false), { code: 'invalid-argument', message: rule });
-    await using _ = await start();
-    assert.equal(all(rule).length, 1);
+    await assert.rejects(start(), { code: 'invalid-argument', message: rule });
+    await using _ = await ('id' in options ? start(true) : withInit(start(true), [listen]));
+    assert.deepEqual(all(/beyond loopback/), []);
     // The port is taken now, which a start would notice if it tried to listen.
-    if ('listen' in options) await assert.rejects(start(false), rule);
-  }
-});
-
-test('[SECRET-9] an own HTTP port has plain probes, and the page only on loopback', async () => {
-  for (const [host, page] of Object.entries({ [FAR]: 404, '127.0.0.1': 200 })) {
-    const [port] = await freePorts(1);
-    const http = { listen: `${host}:${port}` };
-    await using node = await Holdfast.start({ ...single(), secret: OLD, etcd: true, http });
-    await node.registry.put('k', 'v', SLOW);
-    const expected = { readyz: 200, metrics: 200, '': page, 'ui/keys': page, 'v3/kv/range': 404 };
-    for (const [path, status] of Object.entries(expected)) {
-      assert.equal((await fetch(`http://127.0.0.1:${port}/${path}`)).status, status, path);
-    }
+    if ('listen' in options) await assert.rejects(start(), rule);
   }
 });

@@ -5,11 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import { withVariables } from '../../src/embed/service/variables.ts';
+import { withVariables } from '../../src/embed/setup/variables.ts';
 import { defineStateMachine, Holdfast, MemoryLogStore, testService } from '../../src/index.ts';
 import type { ServiceOptions } from '../../src/index.ts';
 import { freePorts } from '../support/ports.ts';
 import { until } from '../support/until.ts';
+import { withInit } from './support/init.ts';
 
 const secret = 'a secret that has more than 32 characters';
 const entry = import.meta.resolve('holdfast');
@@ -64,7 +65,14 @@ test('[SERVICE-1] a name has one service, which declaring does not start', async
   assert.equal(Holdfast.service(node.name), node);
   assert.equal(Holdfast.service(node.name, { ...options, machines: { mailer: mailer() } }), node);
   assert.deepEqual(warnings(), []);
-  Holdfast.service(node.name, { ...options, voters: 5, machines: { mailer: mailer(true) } });
+  const changed = { ...options, voters: 5, machines: { mailer: mailer(true) } };
+  process.env['NODE_ENV'] = 'development';
+  try {
+    Holdfast.service(node.name, changed);
+  } finally {
+    delete process.env['NODE_ENV'];
+  }
+  assert.throws(() => Holdfast.service(node.name, changed), /this one changes voters/);
   assert.match(warnings().join(), /restart the process to change voters and the code of a state/);
   assert.throws(() => Holdfast.service('../shop'), /a name like 'shop'/);
   assert.throws(() => Holdfast.service('shop', { clusterName: 'a' } as never), /clusterName/);
@@ -140,16 +148,15 @@ test('[SERVICE-4] an option overrides its variable, and an empty variable is non
     HOLDFAST_DISCOVER: ' a:1, b:1\n',
     HOLDFAST_ZONE: 'one',
     HOLDFAST_DATA: '',
-    HOLDFAST_MANUAL_RECOVERY: 'true',
+    HOLDFAST_MAY_LOSE_DATA: 'true',
     HOLDFAST_HTTP: '[::]:7401',
     HOLDFAST_SECRET: secret,
   };
   assert.deepEqual(withVariables({ zone: 'two', discover: undefined }, variables), {
     discover: ['a:1', 'b:1'],
     zone: 'two',
-    manualRecovery: true,
+    mayLoseData: true,
     http: { listen: '[::]:7401' },
-    insecure: false,
     secret,
   });
   const elsewhere = { HOLDFAST_ENDPOINTS: 'a:1' };
@@ -159,8 +166,9 @@ test('[SERVICE-4] an option overrides its variable, and an empty variable is non
 
 test('[SERVICE-4] a replica serves a client, whose handlers wait for start', async (t) => {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-  const { node, lines } = serviceIn(t, { discover: [address], data: undefined, secret });
-  await node.start();
+  const inMemory = { data: undefined, mayLoseData: true, voters: 1 };
+  const { node, lines } = serviceIn(t, { discover: [address], secret, ...inMemory });
+  await withInit(node.start(), [address], { clusterName: node.name, secret });
   assert.equal(node.status().mode, 'replica');
   assert.equal(node.status().node?.store, 'memory');
   assert.match(lines[0]!, /is one of the replicas at .*, with its data in memory/);
@@ -176,7 +184,12 @@ test('[SERVICE-4] a replica serves a client, whose handlers wait for start', asy
     await node.start();
     console.log(await done);
     await node.stop();`,
-    { HOLDFAST_DISCOVER: address, HOLDFAST_LISTEN: address, HOLDFAST_SECRET: secret },
+    {
+      HOLDFAST_DISCOVER: address,
+      HOLDFAST_LISTEN: address,
+      HOLDFAST_SECRET: secret,
+      HOLDFAST_MAY_LOSE_DATA: 'true',
+    },
   );
   assert.deepEqual([stdout, hasFiles], ['true\nwaiting\nmail\n', false]);
   assert.match(stderr, /is a client of the cluster at/);
@@ -222,7 +235,7 @@ test('[SERVICE-5] HOLDFAST_LOG_LEVEL shows more lines without the option log', a
 test('[SERVICE-7] a stop at any moment of the start leaves nothing open', async () => {
   const [own, absent] = await freePorts(2);
   const { stdout } = await run(`
-    const waits = { discover: ['127.0.0.1:${own}', '127.0.0.1:${absent}'] };
+    const waits = { discover: ['127.0.0.1:${own}', '127.0.0.1:${absent}'], mayLoseData: true };
     for (const options of [{}, waits]) for (const ms of [0, 1, 5, 20, 60]) {
       const node = Holdfast.service('shop', options);
       node.jobs.cron('report', '* * * * * *', () => {});

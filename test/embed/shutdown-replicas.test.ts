@@ -6,6 +6,7 @@ import { freeAddresses } from '../support/ports.ts';
 import { until } from '../support/until.ts';
 import { Service } from './support/replicas.ts';
 import { Program } from './support/signalled-program.ts';
+import { withInit } from './support/init.ts';
 
 /** A replica that holds a lock. Its drain waits for the test, and then uses the registry. */
 function replica(listen: string, isOnThread: boolean, handOver: string): Program {
@@ -13,7 +14,7 @@ function replica(listen: string, isOnThread: boolean, handOver: string): Program
     const { isMainThread, Worker } = await import('node:worker_threads');
     const options = {
       discover: () => ['${listen}'],
-      create: true,
+      voters: 1,
       handOver: '${handOver}',
       store: new MemoryLogStore(),
     };
@@ -38,8 +39,8 @@ describe('a replica at a signal', { concurrency: true, timeout: 90_000 }, () => 
     test(`[SHUTDOWN-7] is replaced while its service drains with its lock, ${where}`, async () => {
       const [listen = '', second = ''] = await freeAddresses(2);
       await using program = replica(listen, isOnThread, '1h');
-      const id = await program.said('ready');
-      await using service = new Service({ create: false, discover: [listen, second] });
+      const id = await withInit(program.said('ready'), [listen]);
+      await using service = new Service({ voters: 1, discover: [listen, second] }, { init: false });
       await program.signalAt('ready');
       await program.said('draining');
       const successor = await service.start({ listen: second });
@@ -61,6 +62,7 @@ describe('a replica at a signal', { concurrency: true, timeout: 90_000 }, () => 
   test('[SHUTDOWN-7] serves until its service has drained, if none replaces it', async () => {
     const [listen = ''] = await freeAddresses(1);
     await using program = replica(listen, false, '100ms');
+    await withInit(program.said('ready'), [listen]);
     await program.signalAt('ready');
     await program.said('draining');
     await sleep(600);

@@ -60,7 +60,7 @@ test('[SHUTDOWN-2] requests finish with all nodes and locks; then the process en
     const { createServer } = await import('node:http');
     const other = await Holdfast.start({ ...alone(), shutdown: { drain: () => say('draining') } });
     const node = await Holdfast.start({ ...alone(), shutdown: true });
-    const lock = await node.registry.lock('job');
+    const lock = await node.registry.acquire('job');
     const server = createServer(async (_request, response) => {
       say('requested');
       await allowed();
@@ -173,7 +173,7 @@ test('[SHUTDOWN-4] the process ends after 29 s by default, even if the stop hang
     store.open = () => new Promise(() => say('opening'));
     const init = (_id, type, _trigger, timer) => type === 'Timeout' && timers.push(timer);
     createHook({ init }).enable();
-    void Holdfast.start({ discover: ['${address}'], create: true, store, shutdown: true });
+    void Holdfast.start({ discover: ['${address}'], store, shutdown: true });
     process.on('SIGTERM', () => timers.find((one) => one._idleTimeout === 29_000)._onTimeout());
     setInterval(() => {}, 1000);`);
   await program.signalAt('opening');
@@ -188,8 +188,8 @@ test('[SHUTDOWN-5] a signal gives up starts that wait, and none of them settles'
     const shutdown = { drain: () => say('drained') };
     const starts = [
       Holdfast.start({ id: 'a', peers: { a: '${a}', b: '${absent}' }, store: store(), shutdown }),
-      Holdfast.start({ discover: ['${b}'], create: false, store: store(), shutdown }),
-      Holdfast.start({ discover: () => [], create: true, store: store(), shutdown }),
+      Holdfast.start({ discover: ['${b}'], store: store(), shutdown }),
+      Holdfast.start({ discover: () => [], store: store(), shutdown }),
     ];
     process.on('SIGTERM', () => {
       const late = Holdfast.start({ ...alone(), listen: '${c}', shutdown });

@@ -37,9 +37,12 @@ function standingClock() {
   return { environment, log, later, work };
 }
 
-test('[OWN-3] commands that outlast the budget of a turn are applied one a turn', () => {
+/** An applier that has so many commands to apply. */
+function applierOf(
+  length: number,
+  load: { tookMs: number; isOverloaded: boolean; iterationMs?: number },
+) {
   const { environment, log, work } = standingClock();
-  let tookMs = 30;
   const applied: number[] = [];
   const runtime = {
     id: 'a' as NodeId,
@@ -49,10 +52,11 @@ test('[OWN-3] commands that outlast the budget of a turn are applied one a turn'
     clock: new CallTiming(),
     post: (completion: () => void) => completion(),
     schedule: () => {},
+    ...(load.iterationMs ? { stalls: { iterationMs: load.iterationMs } as never } : {}),
   };
   const machine = {
     apply: (command: Uint8Array) => {
-      work(tookMs);
+      work(load.tookMs);
       return command;
     },
     query: (request: Uint8Array) => request,
@@ -67,26 +71,47 @@ test('[OWN-3] commands that outlast the budget of a turn are applied one a turn'
     {
       applied: (entry) => void applied.push(entry.index),
       isAwaited: () => true,
+      isOverloaded: () => load.isOverloaded,
+      holdsCommands: () => false,
       batchApplied: () => {},
       restored: () => {},
       failed: (error) => assert.fail(error),
     },
   );
-  const entries = Array.from({ length: 9 }, (_, i) =>
+  const entries = Array.from({ length }, (_, i) =>
     makeEntry((i + 1) as LogIndex, 1 as Term, 0, 'command', bytes('x')),
   );
   applier.add(entries);
+  return { applier, applied, log };
+}
+
+test('[OWN-3] commands that outlast the budget of a turn are applied one a turn', () => {
+  const load = { tookMs: 30, isOverloaded: false };
+  const { applier, applied, log } = applierOf(9, load);
   assert.equal(applier.run(), true);
   assert.deepEqual(applied, [1]);
   assert.equal(applier.run(), true);
   assert.deepEqual(applied, [1, 2]);
   assert.deepEqual(log, []);
-  tookMs = defaultSettings.electionTimeoutMs;
+  load.tookMs = defaultSettings.electionTimeoutMs;
   assert.equal(applier.run(), true);
   assert.match(log.join(), /took 400 ms to apply a command, which blocked the node/);
-  tookMs = 1;
+  load.tookMs = 1;
   assert.equal(applier.run(), false);
   assert.equal(applied.length, 9);
+});
+
+function inFirstTurn(isOverloaded: boolean, iterationMs: number) {
+  const { applier, applied } = applierOf(100, { tookMs: 6, isOverloaded, iterationMs });
+  applier.run();
+  return applied.length;
+}
+
+test('[LOAD-11] an overloaded leader applies commands for longer in each turn', () => {
+  assert.deepEqual(
+    [inFirstTurn(false, 400), inFirstTurn(true, 0), inFirstTurn(true, 400)],
+    [2, 7, 34],
+  );
 });
 
 /**

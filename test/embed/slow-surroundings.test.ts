@@ -8,6 +8,7 @@ import { statusOf } from '../../src/client/connect.ts';
 import { connect, Holdfast, MemoryLogStore } from '../../src/index.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { startRelay } from './support/relay.ts';
+import { startWithInit } from './support/init.ts';
 
 /** As with a dead first name server. No query leaves this machine. */
 Reflect.set(dns.promises, 'lookup', () => sleep(5_010, [{ address: '127.0.0.1', family: 4 }]));
@@ -81,9 +82,9 @@ describe('slow surroundings', { concurrency: true }, () => {
     const [first, second] = await freeAddresses(2);
     using relay = await startRelay(() => first!);
     const listed = [relay.address];
-    const options = { discover: () => listed, create: true, handOver: 0 };
+    const options = { discover: () => listed, voters: 1, handOver: 0 };
     const own = { listen: first!, advertise: relay.address };
-    await using leader = await Holdfast.start({ ...options, ...own, ...common() });
+    await using leader = await startWithInit({ ...options, ...own, ...common() });
     await leader.registry.put('key', 'value');
     relay.responseDelayMs = 1_300;
     listed.push(second!);

@@ -77,7 +77,7 @@ async function* readAhead(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uin
 }
 
 function start(store: MemoryLogStore, stateMachine: Large) {
-  const settings = { ...SETTINGS, snapshotEveryEntries: 5 };
+  const settings = SETTINGS;
   return Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store, settings, stateMachine });
 }
 
@@ -91,9 +91,7 @@ test('[NODE-56] a snapshot is saved and restored one chunk a turn', async () => 
   const machines = [new Large(), new Large()] as const;
   try {
     const node = await start(store, machines[0]);
-    await node.waitForLeader({ timeout: '10s' });
-    for (let i = 0; i < 5; i++) await node.propose(NOTHING);
-    await until('it is saved', () => node.status().snapshotIndex > 0);
+    await until('the first is saved', () => node.status().snapshotIndex > 0);
     await node.stop();
     isOneATurn(machines[0].written);
     const again = await start(store, machines[1]);
@@ -108,9 +106,7 @@ test('[NODE-56] a store that blocks the event loop longer than the saver rests',
   const machine = new Large(1);
   try {
     const node = await start(new BlockingStore(), machine);
-    await node.waitForLeader({ timeout: '10s' });
-    for (let i = 0; i < 5; i++) await node.propose(NOTHING);
-    await until('it is saved', () => node.status().snapshotIndex > 0);
+    await until('the first is saved', () => node.status().snapshotIndex > 0);
     await node.stop();
     isOneATurn(machine.written);
   } finally {

@@ -109,7 +109,7 @@ test('[API-58] a single node is a cluster, and can take any free port', async ()
   assert.match(node.address, /^127\.0\.0\.1:[1-9]\d*$/);
   const record = await node.registry.put('k', 'v', { timeout: '10s' });
   assert.equal(record.node, 'solo');
-  assert.equal(Math.round((record.expiresAt ?? 0) - record.time), 3_600_000);
+  assert.equal(Math.round((record.untilClusterTime ?? 0) - record.clusterTime), 3_600_000);
   assert.equal(await node.waitForLeader(), 'solo');
 });
 
@@ -239,7 +239,7 @@ test('[NODE-92] an id that was given to two processes ends the start of one', as
   const ending = new AbortController();
   const start = (listen: string): Promise<HoldfastNode> => {
     const store = new MemoryLogStore();
-    return Holdfast.start({ id: 'a', listen, peers, store, signal: ending.signal });
+    return Holdfast.start({ id: 'a', listen, peers, store, insecure: true, signal: ending.signal });
   };
   await assert.rejects(start(b), /peers gives .* to b: start this node with the id b/);
   const right = start(a);

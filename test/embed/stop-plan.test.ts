@@ -7,16 +7,12 @@ import type { StopPlan, StopSettings } from '../../src/base/index.ts';
 import type { ClientJobs } from '../../src/client/jobs/jobs.ts';
 import { workSettings } from '../../src/client/jobs/options.ts';
 import { NodeStop } from '../../src/embed/node-stop.ts';
-import { resolveDiscovery } from '../../src/embed/replica/options.ts';
+import { resolveDiscovery } from '../../src/embed/setup/discovery.ts';
 import { resolveShutdown } from '../../src/embed/shutdown/options.ts';
-import { MemoryLogStore } from '../../src/log-store/index.ts';
+import { defaultSettings } from '../../src/node/index.ts';
 
-const defaults = resolveDiscovery({
-  discover: 'dns:a:1',
-  create: true,
-  store: new MemoryLogStore(),
-});
-const { stopTimeoutMs } = defaults.node.settings;
+const defaults = resolveDiscovery({ discover: 'dns:a:1' }, undefined);
+const { stopTimeoutMs } = defaultSettings;
 const REPLICA = { handOverMs: defaults.handOverMs, stopTimeoutMs };
 const FIXED = { handOverMs: undefined, stopTimeoutMs };
 const SIGNAL = { serviceDrainMs: resolveShutdown(true)!.drainTimeoutMs };
@@ -111,7 +107,7 @@ function notedNode(settings: StopSettings, hasJob = false, isDraining = false) {
   const stopper = new NodeStop(settings, {
     now: () => clock.ms,
     program: {
-      client: () => ({ jobs, close, functions: { isDraining } as never }),
+      client: { jobs, close, functions: { isDraining } as never },
       effects: { stop: (ms) => (note(`effects ${ms}`), effect!.ended) },
       leaderships: { end: () => note('end leaderships') },
     },

@@ -13,6 +13,7 @@ import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { counter } from './support/counter.ts';
 import { nodeWorker } from './support/thread-parts.ts';
+import { withInit } from './support/init.ts';
 
 type Nodes = readonly [HoldfastNode, HoldfastNode, HoldfastNode];
 
@@ -79,8 +80,8 @@ cases.set('[REPLICA-57] a sole voter leads on while its Worker is stuck', async 
 
 cases.set('[REPLICA-58] the lock-delay follows the death of a replica in a Worker', async (t) => {
   const discover = await freeAddresses(3);
-  const replicas = discover.map((listen) => ({ discover, listen, create: true }));
-  const { thread, nodes } = await start(t, replicas);
+  const replicas = discover.map((listen) => ({ discover, listen }));
+  const { thread, nodes } = await withInit(start(t, replicas), discover);
   const [a, b] = nodes;
   const options = { lockDelay: '1m', timeout: '30s' } as const;
   const locks = [await a.registry.lock('own', options), await a.registry.acquire('new', options)];

@@ -13,6 +13,7 @@ import { freeAddresses } from '../support/ports.ts';
 import { counter } from './support/counter.ts';
 import { nodeWorker } from './support/thread-parts.ts';
 import type { Report } from './support/thread-program.ts';
+import { withInit } from './support/init.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
 const pem = (name: string) => readFileSync(new URL(`${name}.pem`, FIXTURES), 'utf8');
@@ -34,14 +35,19 @@ const cases = new Map<string, (t: TestContext) => Promise<void>>();
 cases.set('[REPLICA-34] the registry keeps all rights when access is closed', async (t) => {
   const [a, b, ...discover] = await freeAddresses(4);
   const peers = { a, b };
-  const fixed = (id: string) => ({ id, peers, tls: { ...tlsOf(id), peerCertificates: 'any' } });
-  const replica = (listen: string) => ({ discover, create: true, listen, tls: tlsOf('a') });
+  const fixed = (id: string) => ({
+    id,
+    peers,
+    tls: { ...tlsOf(id), peerCertificates: 'any' },
+    insecure: true,
+  });
+  const replica = (listen: string) => ({ discover, voters: 1, listen, tls: tlsOf('a') });
   const clusters = [['a', 'b'].map(fixed), discover.map(replica)];
   const check = async (all: readonly object[]): Promise<void> => {
     const nodes = await Promise.all(all.map((options) => start(t, options)));
     const [{ registry, address }] = nodes as [HoldfastNode];
     await registry.access.addUser('ops', { roles: ['root'], password: 'o' });
-    await registry.access.close();
+    await registry.access.enableAuth();
     for (const node of nodes) {
       const own = tlsOf(node.id in peers ? node.id : 'a');
       const unfit = { ...own, key: pem('web') };
@@ -55,16 +61,14 @@ cases.set('[REPLICA-34] the registry keeps all rights when access is closed', as
     await assert.rejects(guest.registry.get('k'), { code: 'not-logged-in' });
     await Promise.all(nodes.map((node) => node.registry.close()));
   };
-  await Promise.all(clusters.map(check));
+  await withInit(Promise.all(clusters.map(check)), discover, { tls: tlsOf('a') });
 });
 
-cases.set('[JOB-19] a replica with an ephemeral disk warns that jobs may be lost', async (t) => {
-  const path = mkdtempSync(join(tmpdir(), 'holdfast-thread-'));
+cases.set('[JOB-19] a replica in memory warns that jobs may be lost', async (t) => {
   const discover = await freeAddresses(1);
-  const options = { discover, listen: discover[0], create: true, ephemeral: true, path };
+  const options = { discover, listen: discover[0], voters: 1 };
   const warnings: string[] = [];
-  const node = await start(t, options, warnings);
-  t.after(() => rmSync(path, { recursive: true }));
+  const node = await withInit(start(t, options, warnings), discover);
   await node.jobs.queue('mails').add(1);
   await until('a warning', () => warnings.some((text) => text.includes('jobs of mails')));
 });
@@ -223,14 +227,14 @@ describe('a node in a Worker', { concurrency: 2 }, () => {
 test('[REPLICA-37] [REPLICA-38] stalls cost no election, and no lock of others', async (t) => {
   const discover = await freeAddresses(3);
   const programs = discover.map((listen) => {
-    const workerData = { discover, create: true, listen };
+    const workerData = { discover, listen };
     return new Worker(new URL('support/thread-program.js', import.meta.url), { workerData });
   });
   t.after(async () => {
     for (const program of programs) program.postMessage(null, []);
     await Promise.all(programs.map((program) => once(program, 'exit')));
   });
-  await Promise.all(programs.map((program) => once(program, 'message')));
+  await withInit(Promise.all(programs.map((program) => once(program, 'message'))), discover);
   const ask = async (i: number, blockMs = 0): Promise<Report> => {
     programs[i]!.postMessage(blockMs, []);
     return (await once(programs[i]!, 'message'))[0];

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -18,11 +18,20 @@ import {
   type HoldfastNode,
   type RegistryNodeOptions,
 } from '../../src/index.ts';
-import { damageIn, ignoredIn, parseAddress, readTls, type TlsInput } from '../../src/wire/index.ts';
+import { ignoredIn, parseAddress, readTls, type TlsInput } from '../../src/wire/index.ts';
 import { skipFileWithout } from '../support/tools.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { certify, type Certified } from './support/certificates.ts';
-import { CARRIERS, isAmbiguous, keyForms, LAYOUTS, windowsForms } from './support/pem-forms.ts';
+import {
+  CARRIERS,
+  isAmbiguous,
+  keyForms,
+  LAYOUTS,
+  pkcs7,
+  windowsForms,
+  WRAPPERS,
+} from './support/pem-forms.ts';
+import { startWithInit } from './support/init.ts';
 
 skipFileWithout('openssl');
 
@@ -71,6 +80,15 @@ function meaningOf(tls: TlsInput): unknown {
   return { ...pair, ca: ca.split(/(?=-----BEGIN)/).toSorted() };
 }
 
+function rejectionOf(tls: TlsInput): string {
+  try {
+    readTls(tls);
+  } catch (error) {
+    return String(error);
+  }
+  return assert.fail('it was accepted');
+}
+
 test('[NET-900] every layout and carrier is read like the clean file', () => {
   const clean = meaningOf(good);
   for (const [layout, lay] of Object.entries(LAYOUTS)) {
@@ -92,17 +110,49 @@ test('[NET-900] binary forms and traditional keys are read like the clean file',
   for (const one of [own, rsa]) {
     for (const key of keyForms(one.key)) assert.deepEqual(readTls({ ...one, key }), texts(one));
   }
-  for (const name of ['cert', 'ca'] as const) {
-    const file = join(directory, name);
-    writeFileSync(file, good[name]);
-    for (const form of windowsForms(good[name], file)) {
-      assert.deepEqual(meaningOf({ ...good, [name]: form }), meaningOf(good));
+  for (const tls of [good, { key: own.key, cert: leafOf(own), ca: team.cert }]) {
+    for (const name of ['cert', 'ca'] as const) {
+      for (const form of windowsForms(tls[name])) {
+        assert.deepEqual(meaningOf({ ...tls, [name]: form }), meaningOf(tls));
+      }
+    }
+  }
+});
+
+test('[NET-900] PEM inside another format is rejected with the command that extracts it', () => {
+  for (const [wrapper, wrap] of Object.entries(WRAPPERS)) {
+    const message = wrapper === 'secret of cert-manager' ? /`base64 -d FILE`/ : /`jq -r`/;
+    for (const [name, text] of Object.entries(good)) {
+      const tls = { ...good, [name]: wrap(text) };
+      assert.throws(() => readTls(tls), { code: 'invalid-argument', message }, wrapper);
+    }
+  }
+});
+
+test('[NET-900] PKCS #7 is rejected with the command that converts it', () => {
+  const file = join(directory, 'ca');
+  writeFileSync(file, good.ca);
+  for (const ca of [pkcs7(file, 'DER'), pkcs7(file, 'PEM')]) {
+    const [, command] = /`openssl (.*)`/.exec(rejectionOf({ ca }))!;
+    writeFileSync(join(directory, 'FILE'), ca);
+    execFileSync('openssl', command!.split(' '), { cwd: directory });
+    const converted = readFileSync(join(directory, 'NEW'));
+    assert.deepEqual(meaningOf({ ca: converted }), meaningOf({ ca: good.ca }));
+  }
+  assert.match(rejectionOf({ ca: team.cert + String(pkcs7(file, 'PEM')) }), /is a PKCS #7/);
+});
+
+test('[NET-900] text before BEGIN is rejected, unless it is a comment', () => {
+  for (const mark of ['// ', ';', 'REM ', '<!-- ', '"']) {
+    for (const [carrier, carry] of Object.entries(CARRIERS)) {
+      const ca = carry(root.cert + mark + otherRoot.cert);
+      assert.match(rejectionOf({ ca }), /other text before BEGIN .* with #/, carrier);
     }
   }
 });
 
 test('[NET-900] a BEGIN line in a comment does not count', () => {
-  for (const mark of ['# ', '# retired: ', '// ', '; ']) {
+  for (const mark of ['# ', '# retired: ']) {
     assert.deepEqual(readTls({ ca: root.cert + mark + otherRoot.cert }), { ca: root.cert }, mark);
   }
   const key = `# From -----BEGIN PRIVATE KEY----- to -----END PRIVATE KEY-----\n${own.key}`;
@@ -111,7 +161,7 @@ test('[NET-900] a BEGIN line in a comment does not count', () => {
 
 test('[NET-900] a disabled CA stays disabled in every carrier, and is reported', () => {
   const { cert: off } = otherRoot;
-  const marks = ['#', '# retired: ', '// ', ';', 'REM ', '<!-- ', '# "'];
+  const marks = ['#', '# retired: ', '# "'];
   const files = marks.flatMap((mark) => [root.cert + mark + off, root.cert.trim() + mark + off]);
   for (const [carrier, carry] of Object.entries(CARRIERS)) {
     for (const ca of files.map(carry)) {
@@ -119,8 +169,7 @@ test('[NET-900] a disabled CA stays disabled in every carrier, and is reported',
       assert.match(ignoredIn('ca', ca)!, /tls.ca has a certificate that is ignored/, carrier);
     }
   }
-  assert.deepEqual(readTls({ ca: JSON.stringify(`// ${off}${root.cert}`) }), { ca: root.cert });
-  for (const carrier of ['env file', 'echo without quotes']) {
+  for (const carrier of ['variable', 'echo without quotes']) {
     const ca = `# ${CARRIERS[carrier]!(off + sister.cert)}\n${root.cert}`;
     assert.deepEqual(readTls({ ca }), { ca: root.cert }, carrier);
   }
@@ -224,7 +273,7 @@ function encrypted(type: 'pkcs8' | 'sec1', format: 'pem' | 'der' = 'pem'): strin
   const secret = { cipher: 'aes-256-cbc', passphrase: 'secret' };
   const key = createPrivateKey(own.key);
   if (format === 'der') return key.export({ type, format, ...secret }).toString('base64');
-  return String(key.export({ type, format, ...secret }));
+  return key.export({ type, format, ...secret });
 }
 
 function pkcs12(): string {
@@ -263,7 +312,7 @@ const DEFECTS: readonly (readonly [Partial<CertificateTexts>, RegExp, boolean])[
     /tls.cert chains to the issuer \(CN=root\), which is not in tls.ca/,
     false,
   ],
-  [{ ca: root.cert + team.cert.slice(0, 200) }, /tls.ca is truncated .* certificate 2/, false],
+  [{ ca: root.cert + team.cert.slice(0, 200) }, /tls.ca is truncated .* certificate 2/, true],
 ];
 
 test('[NET-902] [NET-903] each defect is named, and a running cluster goes on', async () => {
@@ -292,30 +341,25 @@ test('[NET-902] [NET-903] each defect is named, and a running cluster goes on', 
   await write(node, good);
 });
 
-test('[NET-902] the key of a CA in the chain, and truncated DER, are defects', () => {
+test('[NET-902] the key of a CA in the chain, and truncated or joined DER, are defects', () => {
   assert.throws(() => readTls({ cert: own.cert, key: team.key }), /belongs to another certificate/);
   const der = Buffer.concat([root, otherRoot].map(({ cert }) => new X509Certificate(cert).raw));
-  assert.equal(damageIn('ca', der), undefined);
-  assert.match(damageIn('ca', der.subarray(0, -50)) ?? '', /damaged in its certificate 2/);
+  for (const ca of [der, der.subarray(0, 100)]) {
+    assert.match(rejectionOf({ ca }), /not one whole certificate: .*`openssl x509 -inform DER/);
+  }
 });
 
 test('[NET-903] a start that could only wait for ever is rejected', async () => {
   const [a = '', b = ''] = await freeAddresses(2);
   const tls = { ...good, ...texts(expired) };
   await assert.rejects(start(tls, { peers: { a, b } }), /tls.cert expired on /);
-  const replica = { discover: [a, b], create: true, store: new MemoryLogStore() };
+  const replica = { discover: [a, b], store: new MemoryLogStore() };
   await assert.rejects(Holdfast.start({ ...replica, tls }), /tls.cert expired on /);
   const unlinked = { ...good, cert: leafOf(own) };
   assert.throws(
     () => Holdfast.check({ ...replica, tls: unlinked }),
     /chains to the issuer \(CN=team\)/,
   );
-});
-
-test('[NET-902] a damaged CA that the start has tolerated does not block renewals', async () => {
-  const ca = root.cert + team.cert.slice(0, 200);
-  await using node = await start({ ...good, ca });
-  assert.doesNotThrow(() => node.renewCertificates({ ...texts(rsa), ca }));
 });
 
 test('[NET-903] a single node serves with a server certificate from another CA', async () => {
@@ -352,11 +396,11 @@ test('[NET-903] an expired copy of the intermediate CA in `ca` is a warning', as
 
 test('[NET-902] [NET-903] a replica that may be alone is treated as a single node', async () => {
   const [address = ''] = await freeAddresses(1);
-  const common = { create: true, store: new MemoryLogStore(), log: (): void => undefined };
+  const common = { voters: 1, store: new MemoryLogStore(), log: (): void => undefined };
   for (const tls of [texts(own), { ...good, ca: sister.cert }, { ...good, ...texts(serverOnly) }]) {
     assert.doesNotThrow(() => Holdfast.check({ ...common, discover: 'dns:localhost:7400', tls }));
   }
-  await using node = await Holdfast.start({ ...common, discover: [address], tls: good });
+  await using node = await startWithInit({ ...common, discover: [address], tls: good });
   node.renewCertificates(texts(serverOnly));
   await write(node, good);
 });

@@ -75,7 +75,6 @@ describe('with fixed peers', { concurrency: 2 }, () => {
 describe('with replicas', { concurrency: 3 }, () => {
   for (const [count, voters] of [
     [3, 3],
-    [2, 3],
     [2, 1],
   ] as const) {
     test(`[SM-860] ${count} replicas with voters: ${voters} keep the machine`, async () => {

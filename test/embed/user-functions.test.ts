@@ -245,6 +245,49 @@ test('[SHUTDOWN-30] a shutdown waits for functions that begin during it', async 
   assert.deepEqual(rig.warnings, []);
 });
 
+for (const options of [{}, { limit: 1 }]) {
+  test(`[SHUTDOWN-33] a shutdown awaits callers of lock: ${JSON.stringify(options)}`, async () => {
+    const rig = new VirtualService();
+    const { registry } = rig.service;
+    await rig.time.until(rig.service.start());
+    await rig.time.until(registry.lock('kept', options));
+    await rig.time.advance(11_000);
+    const count = async (): Promise<void> => {
+      await registry.lock('turns', options);
+      try {
+        await rig.sleep(2_000);
+        await registry.increment('count');
+      } finally {
+        await registry.unlock('turns');
+      }
+    };
+    const callers = [count(), count()];
+    await rig.time.advance(100);
+    const sinceMs = rig.time.now();
+    await rig.time.until(Promise.all([rig.shutDown(), ...callers]));
+    assert.equal(Math.round((rig.time.now() - sinceMs) / 1000), 4);
+    assert.deepEqual(rig.warnings, []);
+  });
+}
+
+test('[SHUTDOWN-33] a loop of lock and unlock is refused before it is cut off', async () => {
+  const rig = new VirtualService();
+  const { registry } = rig.service;
+  await rig.time.until(rig.service.start());
+  const loop = async (): Promise<never> => {
+    for (;;) {
+      const lock = await registry.lock('turns');
+      await rig.sleep(900);
+      assert.equal(lock.signal.aborted, false);
+      await lock.unlock();
+    }
+  };
+  const refused = assert.rejects(loop(), { code: 'closed' });
+  await rig.time.advance(100);
+  await rig.time.until(Promise.all([rig.shutDown(), refused]));
+  assert.deepEqual(rig.warnings, []);
+});
+
 test('[SHUTDOWN-30] a shutdown waits for a handler that has lost its job', async () => {
   const rig = new VirtualService();
   const { time, service } = rig;

@@ -46,11 +46,16 @@ async function startGated(
   return { node, store };
 }
 
-test('[SRV-64] a client and its node hold a long write once each while it waits', async () => {
+test('[SRV-64] a client and its node hold a long write once each while it waits', async (t) => {
   setFlagsFromString('--expose-gc');
   const collectGarbage = runInNewContext('gc') as () => void;
-  const [count, bytes] = [50, 100_000];
+  // More would not fit into the log of a leader whose disk stands still.
+  const [count, bytes] = [10, 100_000];
   const { node, store } = await startGated(1e9);
+  t.after(() => {
+    store.release();
+    return node.stop();
+  });
   await using client = await connect({ endpoints: [node.address] });
   await client.registry.put('second', '');
   const heldBytes = async (): Promise<number> => {
@@ -70,7 +75,6 @@ test('[SRV-64] a client and its node hold a long write once each while it waits'
   store.release();
   const records = await Promise.all(writes);
   assert.deepEqual(records[7]!.value, new Uint8Array(bytes).fill(7));
-  await node.stop();
   assert.ok(copies > 1.5 && copies < 2.5, `${copies} copies`);
 });
 
@@ -83,9 +87,11 @@ test('[SRV-60] writes that wait in the log count with all the memory that they t
   const { node, store } = await startGated(limit);
   store.hold();
   const value = 'x'.repeat(5_000);
+  // More would come back to the client, and wait there for the disk.
+  const count = 204;
   const writes: Promise<string>[] = [];
   const rejected = new Set<number>();
-  for (let i = 0; i < 400; i++) {
+  for (let i = 0; i < count; i++) {
     const put = node.registry.put(`k/${i}`, value, PATIENCE);
     put.catch(() => rejected.add(i));
     writes.push(put.then(() => 'kept', describe));
@@ -94,14 +100,14 @@ test('[SRV-60] writes that wait in the log count with all the memory that they t
     if (rejected.size === 0) await sleep(0);
   }
   // A write counts as pending as soon as the node has it, even if it will be rejected.
-  await until('the last write is rejected', () => rejected.has(399));
+  await until('the last write is rejected', () => rejected.has(count - 1));
   const waiting = node.status().pendingCommands;
   store.release();
   const results = await Promise.all(writes);
   await node.stop();
   assert.ok(waiting > 100 && 2 * waiting * value.length < limit, `${waiting} wait`);
   const rejections = results.filter((result) => result !== 'kept');
-  assert.equal(rejections.length, 400 - waiting);
+  assert.equal(rejections.length, count - waiting);
   for (const rejection of rejections) {
     assert.match(rejection, /^state-full: .* and writes that are not applied yet take 1\.9 MiB; /);
   }

@@ -1,7 +1,7 @@
 /** Long messages, which are encoded a chunk at a time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { finish } from '../../src/base/index.ts';
 import { protobufFormat, type Draft } from '../../src/gateways/etcd/api/index.ts';
 import { jsonCodec } from '../../src/gateways/etcd/json/index.ts';
@@ -31,14 +31,14 @@ const txnOf = (one: fc.Arbitrary<object>): fc.Arbitrary<object> =>
 const txn = txnOf(fc.oneof(operation, fc.record({ response_txn: txnOf(operation) })));
 
 for (const [name, format] of Object.entries({ protobuf: protobufFormat, JSON: jsonCodec })) {
-  test(`[ETCD-90] the chunks of a message in ${name} are the bytes of the whole`, () => {
+  test(`[ETCD-90] the chunks of a message in ${name} are the bytes of the whole`, async () => {
     const property = fc.property(txn, (draft) => {
       const whole = format.encode('TxnResponse', draft);
       const { length, chunks } = finish(format.encodeInChunks('TxnResponse', draft));
       assert.ok(Buffer.concat([...{ [Symbol.iterator]: () => chunks }]).equals(whole));
       assert.equal(length, format === jsonCodec ? undefined : whole.length);
     });
-    fc.assert(property, { numRuns: 60 });
+    await fc.assert(property, { numRuns: 60 });
   });
 
   test(`[ETCD-90] a step in ${name} reads few records, and few bytes of large ones`, () => {

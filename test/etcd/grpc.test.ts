@@ -61,10 +61,10 @@ function post(session: ClientHttp2Session, headers = {}): ClientHttp2Stream {
   return session.request({ ...common, ...headers });
 }
 
-test('[HTTP2-8] messages are found in whatever pieces they arrive', () => {
+test('[HTTP2-8] messages are found in whatever pieces they arrive', async () => {
   const size = fc.oneof(fc.integer({ min: 0, max: 20 }), fc.integer({ min: 2000, max: 5000 }));
   const cuts = fc.array(fc.integer({ min: 1, max: 3000 }), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(size, { maxLength: 8 }), cuts, fc.nat(3), (sizes, pieces, pause) => {
       const messages = sizes.map((length, i) => Buffer.alloc(length, i + 1));
       const whole = Buffer.concat(messages.map(frameMessage));

@@ -61,7 +61,7 @@ test('[SM-155] the page and the API of etcd respond alike whatever is hidden', a
   await access.addUser(SECRET, { roles: ['root'] });
   const { token } = await access.createToken('ada');
   const { token: hidden } = await access.createToken(SECRET);
-  await access.close();
+  await access.enableAuth();
   await using other = await connect({ endpoints: [node.address], token: hidden, name: SECRET });
   const session = await other.registry.openSession({ label: SECRET, ttl: '10m' });
   await other.registry.put('own/key', 'shown', { session, ephemeral: true });

@@ -18,7 +18,7 @@ test('[ETCD-34] a change by a client of etcd has its author', async () => {
   const { node, etcd } = both();
   const { registry } = node;
   await registry.access.addUser('ada', { roles: ['root'], password: 'a' });
-  await registry.access.close();
+  await registry.access.enableAuth();
   const login = await etcd.call('Authenticate', { name: 'ada', password: 'a' });
   const headers = { ...AGENT, token: login.token };
   const { header } = await etcd.call('Put', { key: bytes('k') }, headers);
@@ -34,7 +34,7 @@ test('[ETCD-34] a change by a client of etcd has its author', async () => {
   await etcd.call('Put', { key: bytes('k') }, headers);
   await etcd.call('Put', { key: bytes('k') }, headers);
   assert.deepEqual((await etcd.call('LeaseLeases', {}, headers)).leases, []);
-  await registry.access.open();
+  await registry.access.disableAuth();
 });
 
 test('[ETCD-34] a user has the same quotas and writes in a second with any client', async () => {
@@ -48,12 +48,12 @@ test('[ETCD-34] a user has the same quotas and writes in a second with any clien
   await access.addUser('bob', { roles: ['root'], writesPerSecond: 5 });
   const { token } = await access.createToken('bob');
   await access.addUser('ops', { roles: ['root'], password: 'o' });
-  await access.close();
+  await access.enableAuth();
   const begunAt = performance.now();
   const writes = Array.from({ length: 8 }, () => etcd.call('Put', { key: bytes('k') }, { token }));
   await Promise.all(writes);
   assert.ok(performance.now() - begunAt > 300, 'the last ones have waited');
-  await access.open();
+  await access.disableAuth();
 });
 
 test('[ETCD-34] writes leave a user all sessions that it may have', async () => {
@@ -61,12 +61,12 @@ test('[ETCD-34] writes leave a user all sessions that it may have', async () => 
   const { access } = node.registry;
   await access.addUser('eve', { roles: ['root'], maxSessions: 1 });
   const { token } = await access.createToken('eve');
-  await access.close();
+  await access.enableAuth();
   const { header } = await etcd.call('Put', { key: bytes('k') }, { token });
   await etcd.call('LeaseGrant', { TTL: 60 }, { token });
   assert.deepEqual(await access.authorsOf([header!.revision]), [{ isGuest: false, user: 'eve' }]);
   await etcd.call('DeleteRange', { key: bytes('k') }, { token });
-  await access.open();
+  await access.disableAuth();
 });
 
 test('[ETCD-34] the audit file names clients of etcd, their users and addresses', async () => {

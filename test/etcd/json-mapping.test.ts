@@ -7,7 +7,7 @@ import {
   FieldDescriptorProto_Type as Type,
   FileDescriptorProtoSchema,
 } from '@bufbuild/protobuf/wkt';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { codec, protobufFormat, type MessageName } from '../../src/gateways/etcd/api/index.ts';
 import { jsonCodec } from '../../src/gateways/etcd/json/index.ts';
 import { ENUMERATIONS, ONE_OF, UNSIGNED } from '../../src/gateways/etcd/json/names.ts';
@@ -100,7 +100,7 @@ function readByBoth(name: MessageName, text: string): { ours: unknown; theirs: u
   };
 }
 
-test('[ETCD-103] every message is written and read as the JSON mapping of proto3 says', () => {
+test('[ETCD-103] every message is written and read by the JSON mapping of proto3', async () => {
   for (const plan of PLANS) {
     const name = plan.name as MessageName;
     const schema = registry.getMessage(name)!;
@@ -112,7 +112,7 @@ test('[ETCD-103] every message is written and read as the JSON mapping of proto3
       const { ours } = readByBoth(name, oracle.toJsonString(schema, message, form));
       assert.deepEqual(ours, oracle.toJson(schema, message));
     });
-    fc.assert(property, { numRuns: 20 });
+    await fc.assert(property, { numRuns: 20 });
   }
 });
 
@@ -122,18 +122,18 @@ const isBase64 = (text: string): boolean =>
     new RegExp(`^(${digit}{4})*(${digit}{2}(==)?|${digit}{3}=?)?$`).test(text),
   );
 
-test('[ETCD-103] a text is bytes only if it is base64, and then the same bytes', () => {
+test('[ETCD-103] a text is bytes only if it is base64, and then the same bytes', async () => {
   const texts = fc.string({ unit: fc.constantFrom(...'AQgz9+/-_= #'.split('')), maxLength: 9 });
   const examples = ['hello', 'false', '1', 'localhost', 'YmFyM', 'zzzzz', 'YQ=', '=', 'AAAA===='];
   const property = fc.property(texts, (text) => {
     const { ours, theirs } = readByBoth('DeleteRangeRequest', JSON.stringify({ range_end: text }));
     assert.deepEqual(ours, isBase64(text) ? (theirs ?? 'accepted') : undefined);
   });
-  fc.assert(property, { numRuns: 1000, examples: examples.map((text) => [text]) });
+  await fc.assert(property, { numRuns: 1000, examples: examples.map((text) => [text]) });
   assert.deepEqual(readByBoth('PutRequest', '{"key":"YWJj\\nZA==\\n"}').ours, { key: 'YWJjZA==' });
 });
 
-test('[ETCD-103] a number outside its type is rejected, and never wraps around', () => {
+test('[ETCD-103] a number outside its type is rejected, and never wraps around', async () => {
   const edges = fc.constantFrom(0n, 2n ** 31n, 2n ** 32n, 2n ** 63n, 2n ** 64n);
   const numbers = fc
     .tuple(edges, fc.bigInt({ min: -2n, max: 2n }), fc.constantFrom(1n, -1n))
@@ -149,7 +149,7 @@ test('[ETCD-103] a number outside its type is rejected, and never wraps around',
       assert.deepEqual(ours, theirs, text);
     }
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });
 
 test('[ETCD-103] other forms are accepted or rejected as proto3 says', () => {

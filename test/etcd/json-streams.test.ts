@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { PassThrough, type Writable } from 'node:stream';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ObjectSplitter } from '../../src/gateways/etcd/json/values.ts';
 import { bytes, served } from './support/node.ts';
 
@@ -36,7 +36,7 @@ function open(t: TestContext, version: string, path: string): Duplex {
   }
   sent.on('error', () => undefined).on('close', () => received.end());
   const lines = createInterface({ input: received })[Symbol.asyncIterator]();
-  return { sent, next: async () => (await lines.next()).value as string | undefined };
+  return { sent, next: async () => (await lines.next()).value };
 }
 
 for (const version of ['HTTP/1.1', 'HTTP/2']) {
@@ -73,7 +73,7 @@ for (const version of ['HTTP/1.1', 'HTTP/2']) {
   });
 }
 
-test('[ETCD-104] messages are found in whatever pieces they arrive', () => {
+test('[ETCD-104] messages are found in whatever pieces they arrive', async () => {
   const tricky = fc.string({ unit: fc.constantFrom('{', '}', '"', '\\', 'a') });
   const messages = fc.array(tricky.map((text) => JSON.stringify({ [text]: { text } })));
   const property = fc.property(messages, fc.integer({ min: 1, max: 20 }), (texts, step) => {
@@ -87,7 +87,7 @@ test('[ETCD-104] messages are found in whatever pieces they arrive', () => {
     }
     assert.deepEqual(found, texts);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('[ETCD-104] a WebSocket is rejected with what to do instead', async () => {

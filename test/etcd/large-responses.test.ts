@@ -89,10 +89,10 @@ test('[ETCD-90] a response that has waited is not sent if its permission has end
   // The first queries of the range are served before those of this call.
   await etcd.call('Txn', { success: [{ request_range: MANY }, { request_range: MANY }] });
   await node.registry.access.addUser('admin', { roles: ['root'], password: 'a long password' });
-  await node.registry.access.close();
+  await node.registry.access.enableAuth();
   await readFirst();
   await waiting;
-  await node.registry.access.open();
+  await node.registry.access.disableAuth();
 });
 
 const impatient = served({ serviceLimits: { maxBacklogBytes: 2_500_000, clientStallMs: 300 } });

@@ -40,7 +40,7 @@ test('[ETCD-30] a token gives each call the rights of its user', async () => {
   await assert.rejects(login('bob', 'a'), notEnabled);
   await etcd.call('Put', { key: bytes('other') }, { token: 'old' });
 
-  await access.close();
+  await access.enableAuth();
   const wrong = 'etcdserver: authentication failed, invalid user ID or password';
   await assert.rejects(login('ada', 'b'), { code: 3, message: wrong });
   const token = await login('ada', 'a');
@@ -64,7 +64,7 @@ test('[ETCD-30] a token gives each call the rights of its user', async () => {
   await assert.rejects(put('team/1', { token }), INVALID);
   await assert.rejects(login('ada', 'a'), { code: 3, message: wrong });
   await put('team/1', { token: await login('ada', 'new') });
-  await access.open();
+  await access.disableAuth();
 });
 
 test('[ETCD-30] a token is good at all nodes', async () => {
@@ -76,7 +76,7 @@ test('[ETCD-30] a token is good at all nodes', async () => {
       () => false,
     ),
   );
-  await access.close();
+  await access.enableAuth();
   const clients = cluster.nodes.map((node) => new EtcdClient(node.address));
   const { token } = await clients[0]!.call('Authenticate', { name: 'root', password: 'r' });
   for (const client of clients) {
@@ -89,7 +89,7 @@ test('[ETCD-30] a watch whose user has lost the right sends clients the reason',
   const { node, etcd } = both();
   const { access } = node.registry;
   await access.addUser('eve', { password: 'e' });
-  await access.close();
+  await access.enableAuth();
   const { token } = await etcd.call('Authenticate', { name: 'eve', password: 'e' });
   const watch = async (headers: Record<string, string>): Promise<string> => {
     const watches = etcd.open('Watch', headers);
@@ -102,7 +102,7 @@ test('[ETCD-30] a watch whose user has lost the right sends clients the reason',
   assert.match(await watch({ token }), /etcdserver: permission denied$/);
   assert.match(await watch({ token: 'x' }), /etcdserver: invalid auth token$/);
   assert.match(await watch({}), /etcdserver: user name is empty$/);
-  await access.open();
+  await access.disableAuth();
 });
 
 test('[ETCD-30] a login waits while many passwords are being checked', async () => {

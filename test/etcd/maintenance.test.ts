@@ -125,7 +125,7 @@ test('[ETCD-7] with closed access, maintenance is for operators only', async () 
   await access.addRole('readers');
   await access.grant('readers', { to: 'read', prefix: '' });
   await access.addUser('bob', { roles: ['readers'], password: 'b' });
-  await access.close();
+  await access.enableAuth();
   const tokenOf = async (name: string, password: string): Promise<string> =>
     (await etcd.call('Authenticate', { name, password })).token;
   const [admin, reader] = [await tokenOf('ada', 'a'), await tokenOf('bob', 'b')];

@@ -27,7 +27,7 @@ test('[API-770] both forms of a name are one user and one role', async () => {
   assert.deepEqual((await etcd.call('UserGet', { name: DECOMPOSED })).roles, [DECOMPOSED]);
 
   await access.addUser('ops', { password: 'o', roles: ['root'] });
-  await access.close();
+  await access.enableAuth();
   await using client = await connect({
     endpoints: [node.address],
     user: DECOMPOSED,
@@ -37,7 +37,7 @@ test('[API-770] both forms of a name are one user and one role', async () => {
   await client.registry.access.setPassword(DECOMPOSED, 'b');
   const { token } = await etcd.call('Authenticate', { name: DECOMPOSED, password: 'b' });
   assert.notEqual(token, '');
-  await access.open();
+  await access.disableAuth();
   await access.removeUser(DECOMPOSED);
   assert.deepEqual((await etcd.call('UserList', {})).users, ['ops']);
 });

@@ -1,7 +1,7 @@
 /** The codec for protobuf, and what it does with bytes that no client should send. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MalformedBytesError } from '../../src/base/index.ts';
 import { codec } from '../../src/gateways/etcd/api/index.ts';
 
@@ -22,12 +22,12 @@ const keyValue = fc.record(
   plain,
 );
 
-test('[ETCD-20] messages are read as they were written', () => {
+test('[ETCD-20] messages are read as they were written', async () => {
   const response = fc.record(
     { kvs: fc.array(keyValue), more: fc.boolean(), count: fc.nat() },
     plain,
   );
-  fc.assert(
+  await fc.assert(
     fc.property(response, (given) => {
       const read = codec.decode('RangeResponse', codec.encode('RangeResponse', given));
       assert.deepEqual(read, { header: undefined, ...given });
@@ -57,7 +57,7 @@ test('[ETCD-20] repeated numbers may come packed or one by one', () => {
   assert.deepEqual(filters, [0, 1, 1]);
 });
 
-test('[ETCD-21] bytes that are no message are rejected at once', () => {
+test('[ETCD-21] bytes that are no message are rejected at once', async () => {
   for (const broken of [
     '0a',
     '0a05 61',
@@ -68,7 +68,7 @@ test('[ETCD-21] bytes that are no message are rejected at once', () => {
   ]) {
     assert.throws(() => codec.decode('PutRequest', hex(broken)), MalformedBytesError, broken);
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (random) => {
       try {
         codec.decode('TxnRequest', random);

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
 import { SETTINGS, startCluster } from '../embed/support/cluster.ts';
-import { Holdfast, MemoryLogStore, type Right } from '../../src/index.ts';
+import { Holdfast, MemoryLogStore, type Permission } from '../../src/index.ts';
 import { idOf } from '../../src/gateways/etcd/node/index.ts';
 import type { StatusError } from '../../src/gateways/etcd/grpc/index.ts';
 import { until } from '../support/until.ts';
@@ -23,7 +23,7 @@ test('[ETCD-7] clients of etcd have the rights of guests', async () => {
   watches.send({ create_request: { key: bytes('secret') } });
   assert.equal((await watches.next()).created, true);
 
-  await access.close({ guestRoles: ['readers'] });
+  await access.enableAuth({ guestRoles: ['readers'] });
   // Clients that have a name and a password log in when they read this.
   const denied = { code: 3, message: 'etcdserver: user name is empty' };
   await assert.rejects(etcd.call('Put', { key: bytes('open/1') }), denied);
@@ -37,7 +37,7 @@ test('[ETCD-7] clients of etcd have the rights of guests', async () => {
   const reason = `rpc error: code = InvalidArgument desc = ${denied.message}`;
   assert.deepEqual([end.canceled, end.cancel_reason], [true, reason]);
 
-  await access.close();
+  await access.enableAuth();
   await assert.rejects(etcd.call('Put', { key: bytes('open/1') }), denied);
 });
 
@@ -78,7 +78,7 @@ const NEEDS: readonly (readonly [AnyCall, ...codes: number[]])[] = [
 test('[ETCD-33] each method takes the rights that it takes of other clients', async () => {
   const { node, etcd } = both();
   const { access } = node.registry;
-  const give = async (name: (typeof USERS)[number], right?: Right): Promise<void> => {
+  const give = async (name: (typeof USERS)[number], right?: Permission): Promise<void> => {
     await access.addRole(name);
     if (right !== undefined) await access.grant(name, right);
     await access.addUser(name, { roles: [name] });
@@ -89,7 +89,7 @@ test('[ETCD-33] each method takes the rights that it takes of other clients', as
   await give('both', { to: ['read', 'write'], prefix: 'a/' });
   await give('operator', 'operate');
   for (let i = 0; i < 3; i++) await node.registry.put('a/1', '');
-  await access.close();
+  await access.enableAuth();
   for (const [i, user] of USERS.entries()) {
     const { token } = await access.createToken(user);
     for (const [{ name, request }, ...codes] of NEEDS) {
@@ -101,7 +101,7 @@ test('[ETCD-33] each method takes the rights that it takes of other clients', as
       assert.equal(code, codes[i], `${name} ${inspect(request)} by ${user}`);
     }
   }
-  await access.open();
+  await access.disableAuth();
 });
 
 test('[ETCD-33] a lease serves the user who was granted it', async () => {
@@ -112,7 +112,7 @@ test('[ETCD-33] a lease serves the user who was granted it', async () => {
     return { token: (await access.createToken(user)).token };
   };
   const [eve, bob] = [await tokenOf('eve'), await tokenOf('bob')];
-  await access.close();
+  await access.enableAuth();
   const { ID } = await etcd.call('LeaseGrant', { TTL: 60 }, eve);
   await etcd.call('Put', { ...OWN, lease: ID }, eve);
   const denied = { code: 7 };
@@ -131,7 +131,7 @@ test('[ETCD-33] a lease serves the user who was granted it', async () => {
   // A user who reads the key learns its lease, as with etcd.
   assert.equal((await etcd.call('Range', OWN, bob)).kvs[0]?.lease, ID);
   await etcd.call('LeaseRevoke', { ID }, eve);
-  await access.open();
+  await access.disableAuth();
 });
 
 test('[ETCD-9] calls that ask for a leader end while there is none', async () => {
@@ -159,7 +159,8 @@ class SlowStore extends MemoryLogStore {
   override async write(...batch: Parameters<MemoryLogStore['write']>): Promise<void> {
     const { entries = [] } = batch[0];
     if (entries.some(({ data }) => Buffer.from(data).includes('lock/'))) this.onWriteOfLock();
-    await sleep(30);
+    // A single timer could fire, in a busy process, before the node has seen the connection end.
+    for (let turn = 0; turn < 10; turn++) await sleep(3);
     await super.write(...batch);
   }
 }
@@ -176,7 +177,7 @@ test('[ETCD-33] who gives up a wait for a lock removes no place of others', asyn
     return { token };
   };
   const [eve, nobody] = [await tokenOf('eve'), await tokenOf('nobody')];
-  await access.close();
+  await access.enableAuth();
   const [etcd, outsider] = [new EtcdClient(node.address), new EtcdClient(node.address)];
   const { ID: lease } = await etcd.call('LeaseGrant', { TTL: 60 }, eve);
   const lock = { name: bytes('lock'), lease };

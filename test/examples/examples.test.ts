@@ -242,7 +242,8 @@ test('every example is run here', () => {
   const names = readdirSync('examples', { withFileTypes: true })
     .filter((one) => one.isDirectory() || one.name.endsWith('.ts'))
     .map((one) => one.name.replace(/\.ts$/, ''));
-  assert.deepEqual(names.toSorted(), Object.keys(EXAMPLES).toSorted());
+  // `npm run test:postgres` runs the one that needs a server.
+  assert.deepEqual(names.toSorted(), [...Object.keys(EXAMPLES), 'postgres-store'].toSorted());
 });
 
 test('an unknown example name prints the valid names', async () => {

@@ -45,7 +45,7 @@ export class Project {
     for (const [name, content] of Object.entries(files)) this.append(name, content);
     this.append('package.json', { name: 'shop', private: true, ...manifest });
     const command = blocks.findLast(({ language }) => language === 'sh').text.trim();
-    this.production = start(command.replace('/var/lib/shop', 'data'));
+    this.production = start(command.replace('/var/lib/shop', join(this.directory, 'data')));
   }
 
   append(name, content) {

@@ -15,8 +15,8 @@ import { THREAD_VARIABLE } from '../../dist/test/support/thread-variable.js';
 const ROOT = join(import.meta.dirname, '../..');
 const GATEWAY = '10.77.0.1';
 const RECORD_TYPES = { ipv4: 1, ipv6: 28 };
-/** It covers the silence of killed replicas, and the hold on their locks. */
-export const PATIENCE = { withinMs: 90_000, everyMs: 100 };
+/** It covers the advice after a kill of all replicas, `snapshot revert`, and the hold on locks. */
+export const PATIENCE = { withinMs: 150_000, everyMs: 100 };
 export const containers = [];
 
 /** `dns` is `ipv4`, `ipv6`, or `healthy`: the containers that are ready, or all if none is. */
@@ -84,11 +84,24 @@ function writeImage(folder) {
     copyFileSync(join(import.meta.dirname, name), join(folder, name));
 }
 
+const startingLogs = () =>
+  containers.flatMap(({ phase, log }) => (phase === 'starting' ? log : [])).join('\n');
+
+/** Waits until a container advises a command, and runs it as it is printed. */
+export async function followAdvice(name, variables) {
+  const advice = new RegExp(` waits: .*\`holdfast (${name} [^\`]+)\``);
+  const [, words] = await until('the advice', () => advice.exec(startingLogs()), PATIENCE);
+  const command = ['node', join(ROOT, 'bin/holdfast.js'), ...words.split(' ')];
+  const person = new Container(variables, { command });
+  person.isListed = false;
+  assert.equal(await person.ended, 0);
+}
+
 export function say(line) {
   console.log(`${process.uptime().toFixed(1)} ${line}`);
 }
 
-/** Its command is process 1. One with the `host` of an earlier container has that address. */
+/** Its command is process 1. With an earlier one's `host`, it has the same address and disk. */
 export class Container {
   /** `starting`, `ready`, `stopping` or `ended`. */
   phase = 'starting';
@@ -117,6 +130,7 @@ export class Container {
       ...THREAD_VARIABLE,
       ...variables,
     };
+    if (env.HOLDFAST_DATA === '/run/disk') env.HOLDFAST_DATA += `-${host}`;
     this.#child = spawn('nsenter', [...around, ...command], { cwd, env });
     for (const input of [this.#child.stdout, this.#child.stderr])
       createInterface({ input }).on('line', (line) => this.#logged(line));

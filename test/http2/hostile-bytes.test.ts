@@ -83,9 +83,9 @@ function* cut(whole: Uint8Array, sizes: readonly number[]): Iterable<Uint8Array>
   }
 }
 
-test('[HTTP2-2] frames mean the same in whatever pieces they arrive', () => {
+test('[HTTP2-2] frames mean the same in whatever pieces they arrive', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(anyFrames, sizes, (frames, pieces) => {
       const whole = Buffer.concat([RawClient.opening(), ...frames]);
       assert.deepEqual(read(cut(whole, pieces)), read([whole]));
@@ -94,14 +94,14 @@ test('[HTTP2-2] frames mean the same in whatever pieces they arrive', () => {
   );
 });
 
-test('[HTTP2-2] any bytes are read, or rejected as an error of the connection', () => {
-  fc.assert(
+test('[HTTP2-2] any bytes are read, or rejected as an error of the connection', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), anyFrames, (noise, frames) => {
       read([Buffer.concat([RawClient.opening(), ...frames, noise])]);
     }),
     { numRuns: 1000 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 4 }), (blocks) => {
       const decoder = new HeaderDecoder(MAX_HEADER_BYTES);
       try {

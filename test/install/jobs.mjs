@@ -48,8 +48,7 @@ async function serve(cwd, file, variables, wanted, poke) {
 export async function checkJobs(run, project) {
   const directory = join(project, 'manual');
   mkdirSync(directory);
-  const [raftPort, PORT] = [await freePort(), await freePort()];
-  const DISCOVER = `local:${raftPort}-${raftPort}?expect=1`;
+  const PORT = await freePort();
   for (const name of ['jobs.mjs', 'server.mjs', 'jobs.test.mjs']) {
     save(directory, 'developers/tutorials/nightly-job.md', name, onLoopback);
   }
@@ -59,7 +58,7 @@ export async function checkJobs(run, project) {
     headers: { 'content-type': 'application/json' },
     body: '{"email": "you@example.com"}',
   };
-  await serve(directory, 'server.mjs', { DISCOVER, PORT }, /sends.*you@example/, () =>
+  await serve(directory, 'server.mjs', { PORT }, /sends.*you@example/, () =>
     fetch(`http://127.0.0.1:${PORT}/signup`, request),
   );
   console.log('projects: jobs work with Express');

@@ -2,9 +2,9 @@
  * `npm run test:install`: whether the package of the last commit can be installed and used outside
  * of its checkout, from the tarball of `npm pack` and from a git repository. Each is installed in
  * an empty project, without a C++ compiler, and has to run the program beside this file, compiled
- * against the types of the package. Compilers, bundlers and test runners follow: see
- * `projects.mjs`. Bun and Deno are in `runtimes.mjs`. It takes two to four minutes, and the npm
- * registry.
+ * against the types of the package. The modules beside it then try other package managers, the
+ * oldest peers, compilers, bundlers, test runners, Bun and Deno. It takes about five minutes, and
+ * needs the npm registry.
  */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -13,7 +13,9 @@ import { mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { checkOldestPeers } from './oldest-peers.mjs';
 import { checkProjects } from './projects.mjs';
+import { checkReadme } from './readme.mjs';
 import { checkRuntimes } from './runtimes.mjs';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
@@ -126,25 +128,6 @@ async function checkBundle(project) {
   console.log('bundle: jepsen-lite mutants finds a planted bug');
 }
 
-/** A project that has `better-sqlite3` 13 can install the package, on any Node.js. */
-async function checkNewerDriver(tarball) {
-  const project = join(directory, 'driver');
-  mkdirSync(project);
-  writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
-  await run(project, 'npm', 'install', 'better-sqlite3@13');
-  await run(project, 'npm', 'install', tarball);
-  const opens = `import { SqliteLogStore } from 'holdfast/adapters/sqlite';
-    const store = new SqliteLogStore({ path: 'log.db' });
-    await store.open({ newStoreId: 'a' });
-    await store.close();
-    console.log('opened');`;
-  const opening = run(project, process.execPath, '--input-type=module', '-e', opens);
-  const output = await opening.catch((error) => error.message);
-  const expected = process.versions.napi >= 10 ? /^opened$/m : /does not run in Node.js v2/;
-  if (!expected.test(output)) throw new Error(`with better-sqlite3 13:\n${output}`);
-  console.log('driver: installs beside better-sqlite3 13');
-}
-
 /** Packs the package in this folder, and returns the path of the tarball. */
 async function pack(folder) {
   await run(folder, 'npm', 'pack', '--pack-destination', directory);
@@ -168,7 +151,8 @@ async function main() {
   symlinkSync(modules, join(clone, 'node_modules'));
   const tarball = await pack(clone);
   const packed = await checkInstall('tarball', tarball);
-  await checkNewerDriver(tarball);
+  await checkReadme(run, directory, tarball);
+  await checkOldestPeers(run, directory, tarball);
   await checkProjects(run, directory, tarball);
   await checkRuntimes(run, directory, tarball);
   const paths = new Set([...packed.keys(), ...fetched.keys()]);

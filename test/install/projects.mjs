@@ -16,7 +16,7 @@ const SETTINGS = {
   commonjs: { module: 'commonjs', target: 'ES2021', skipLibCheck: true, ...strict },
   nodenext: { module: 'nodenext', target: 'ES2022', exactOptionalPropertyTypes: true, ...strict },
 };
-const TOOLS = ['typescript@5.9', '@types/node@20', 'tsx', 'esbuild'];
+const TOOLS = ['typescript@5.9', '@types/node@26', 'tsx', 'esbuild'];
 const BUNDLERS = ['rollup@4', '@rollup/plugin-node-resolve', 'webpack@5', 'webpack-cli'];
 const TEST_RUNNERS = ['jest@30', 'vitest'];
 

@@ -1,7 +1,7 @@
 /** Banks, revisions, and writes that happen once: an example of each violation. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bank } from '../../jepsen-lite/checkers/bank.ts';
 import { exactlyOnce } from '../../jepsen-lite/checkers/exactly-once.ts';
 import { revisions } from '../../jepsen-lite/checkers/revisions.ts';
@@ -105,9 +105,9 @@ test('[CHECK-7] a bank: operations without a revision are placed where others ne
   assert.equal(verdict.type === 'ok' ? verdict.how : verdict.type, 'rules, witness');
 });
 
-test('[CHECK-7] a bank: histories of a correct bank pass, and a missing coin is found', () => {
+test('[CHECK-7] histories of a correct bank pass, and a missing coin is found', async () => {
   const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(4), fc.nat(20)), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.nat(), (plan, at) => {
       const history: Operation[] = [accounts];
       let [a, b] = [10, 10];

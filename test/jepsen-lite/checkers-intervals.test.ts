@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readWriteLock, semaphore } from '../../jepsen-lite/checkers/lock.ts';
 import { revisions } from '../../jepsen-lite/checkers/revisions.ts';
 import type { Checker } from '../../jepsen-lite/checkers/verdict.ts';
@@ -54,13 +54,13 @@ function overlap(a: Held, b: Held): boolean {
   return a !== b && Math.max(a.from, b.from) < Math.min(a.to, b.to);
 }
 
-function agrees(
+async function agrees(
   checker: Checker,
   terms: (weight: number) => object,
   isBad: (all: readonly Held[]) => boolean,
-): void {
+): Promise<void> {
   const met = { ok: 0, illegal: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(holds, (all) => {
       const expected = isBad(all) ? 'illegal' : 'ok';
       met[expected]++;
@@ -71,16 +71,16 @@ function agrees(
   assert.ok(met.ok > 5 && met.illegal > 100, JSON.stringify(met));
 }
 
-test('[CHECK-14] readers and writers, as each pair of them says', () => {
-  agrees(
+test('[CHECK-14] readers and writers, as each pair of them says', async () => {
+  await agrees(
     readWriteLock,
     (weight) => ({ mode: weight === 1 ? 'shared' : 'exclusive' }),
     (all) => all.some((a) => all.some((b) => a.weight + b.weight > 2 && overlap(a, b))),
   );
 });
 
-test('[CHECK-14] permits, as a count at each moment says', () => {
-  agrees(
+test('[CHECK-14] permits, as a count at each moment says', async () => {
+  await agrees(
     semaphore,
     (permits) => ({ mode: 'semaphore', limit: LIMIT, permits }),
     (all) =>
@@ -98,13 +98,13 @@ function contradict(a: Operation, b: Operation): boolean {
   return b.f === 'put' ? b.revision! <= a.revision! : b.f === 'read' && b.revision! < a.revision!;
 }
 
-test('[CHECK-8] revisions, as each pair of operations says', () => {
+test('[CHECK-8] revisions, as each pair of operations says', async () => {
   const f = fc.constantFrom('put', 'read', 'get');
   const operation = fc
     .tuple(f, fc.nat(12), fc.nat(6), fc.integer({ min: 1, max: 9 }))
     .map(([name, call, length, revision]) => done(0, name, [call, call + length], { revision }));
   const met = { ok: 0, illegal: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { minLength: 1, maxLength: 5 }), (history) => {
       fc.pre(history.some((one) => one.f !== 'get'));
       const expected = history.some((a) => history.some((b) => contradict(a, b)))

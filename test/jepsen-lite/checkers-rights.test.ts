@@ -52,6 +52,12 @@ test('[CHECK-440] a rejection in spite of all rights is found', () => {
   assertFound([given, rejected], 'was rejected, though ada had all permissions');
 });
 
+test('[CHECK-440] a node that lags may reject a local read', () => {
+  const accepted = done(1, 'put', [2, 3], { key: 'a', value: WRITE, revision: 11 });
+  const rejected = done(1, 'local-list', [4, 5], { key: 'a', value: READ, ...denied });
+  assertOk(rights, [given, accepted, rejected]);
+});
+
 test('[CHECK-440] what crosses a change of rights may be accepted or rejected', () => {
   const again = change(30, [20, 21], ['read a']);
   assertOk(rights, [

@@ -1,7 +1,7 @@
 /** Sets and lists: an example of each violation, and random histories compared with a search. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { append } from '../../jepsen-lite/checkers/append.ts';
 import { checkLinearizable } from '../../jepsen-lite/checkers/linearizability.ts';
 import type { Model } from '../../jepsen-lite/checkers/model.ts';
@@ -230,13 +230,13 @@ function histories(f: string, reads: readonly number[][]): fc.Arbitrary<Operatio
   ]);
 }
 
-function agrees(
+async function agrees(
   checker: Checker,
   model: Model<string>,
   arbitrary: fc.Arbitrary<Operation[]>,
-): void {
+): Promise<void> {
   const met = { ok: 0, illegal: 0, unknown: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(arbitrary, (history) => {
       fc.pre(history.some(({ type }) => type !== 'fail'));
       const expected = typeOf(checkLinearizable(model, history));
@@ -248,12 +248,12 @@ function agrees(
   assert.ok(met.ok > 100 && met.illegal > 100, JSON.stringify(met));
 }
 
-test('[CHECK-6] verdicts on sets agree with a search over all orders', () => {
+test('[CHECK-6] verdicts on sets agree with a search over all orders', async () => {
   const reads = [[], [0], [1], [0, 1], [0, 1, 2], [2], [1, 2]];
-  agrees(set, modelOf('add', false), histories('add', reads));
+  await agrees(set, modelOf('add', false), histories('add', reads));
 });
 
-test('[CHECK-6] verdicts on lists agree with a search over all orders', () => {
+test('[CHECK-6] verdicts on lists agree with a search over all orders', async () => {
   const reads = [[], [0], [1], [0, 1], [1, 0], [0, 1, 2], [2, 1], [0, 2]];
-  agrees(append, modelOf('append', true), histories('append', reads));
+  await agrees(append, modelOf('append', true), histories('append', reads));
 });

@@ -115,24 +115,65 @@ test('[KIT-1] check gives each of several files a line, and exits as the worst d
   assert.equal(code, 1);
 });
 
+test('[CHECK-423] a model of data does not pass a history with an `erase`', async () => {
+  const erase = put
+    .replace('"put"', '"erase"')
+    .replace('"call":0,"return":9', '"call":10,"return":11');
+  const file = historyFile('erased', put, erase, read('7'));
+  const { code, stdout } = await runJepsenLite('check', file, '--model', 'register');
+  assert.match(stdout, /^register: unknown: .* erase \(line 2\)/);
+  assert.equal(code, 3);
+});
+
 test('[CHECK-423] check names operations that the model does not know', async () => {
   const other = (f: string, at: number): string =>
     put.replace('"put"', `"${f}"`).replace('"call":0,"return":9', `"call":${at},"return":${at}`);
   const lines = [put, other('Put', 10), other('toString', 11), other('Put', 12), read('7')];
   const file = historyFile('unknown-names', ...lines);
   const { code, stdout } = await runJepsenLite('check', file, '--model', 'register');
-  const [, warning] = stdout.split('\n');
   assert.equal(
-    warning,
-    'register: warning: 3 operations left out, since the model has no such name: ' +
-      'Put (2, first in line 2), toString (line 3)',
+    stdout,
+    'register: unknown: 3 operations left out, since the model has no such name: ' +
+      'Put (2, first in line 2), toString (line 3). ' +
+      'Give them the names of the model, or delete them if they cannot affect it\n',
   );
-  assert.equal(code, 0);
+  assert.equal(code, 3);
   const json = await runJepsenLite('check', file, '--model', 'register', '-w', 'json');
   assert.deepEqual((JSON.parse(json.stdout) as { leftOut: unknown }).leftOut, [
     { f: 'Put', count: 2, line: 2 },
     { f: 'toString', count: 1, line: 3 },
   ]);
+});
+
+/** The exit code of `check` and its output, for a history of these lines. */
+async function checked(model: string, ...lines: string[]): Promise<string> {
+  const file = historyFile('mixed', ...lines);
+  const { code, stdout } = await runJepsenLite('check', file, '--model', model);
+  return `${code} ${stdout}`;
+}
+
+const another = (f: string): string =>
+  JSON.stringify({ process: 3, f, key: 'k', call: 10, return: 15, type: 'ok' });
+
+test('[CHECK-670] only operations of another subject may be left out of an ok', async () => {
+  const withLock = await checked('register', put, another('lock'), read('7'));
+  assert.match(withLock, /^0 register: ok, .*\nregister: warning: 1 operation left out, .*: lock /);
+  const withWrite = await checked('register', put, another('txn'), read('7'));
+  assert.match(withWrite, /^3 register: unknown: 1 operation left out, .*: txn \(line 2\)/);
+  const wrong = await checked('register', put, another('txn'), read('8'));
+  assert.match(wrong, /^1 register: violation: [^]*warning: 1 operation left out/);
+});
+
+test('[CHECK-670] no operation may be left out of an ok for a history of Jepsen', async () => {
+  for (const f of ['compare-and-set', 'acquire']) {
+    const calls = [':write :value 1', `:${f} :value [1 2]`, ':read :value 1'];
+    const events = calls.flatMap((call) => [
+      `{:type :invoke :f ${call}}`,
+      `{:type :ok :f ${call}}`,
+    ]);
+    const output = await checked('register', ...events);
+    assert.match(output, new RegExp(`^3 register: unknown: .*: ${f} \\(line 3\\)`));
+  }
 });
 
 test('[CHECK-424] check takes the value that keys have at first', async () => {

@@ -172,6 +172,14 @@ test('[CHECK-1] a history may be one JSON array, indented, and saved on Windows'
   });
 });
 
+test('[CHECK-2] a history with invalid bytes is rejected', async () => {
+  await inDirectory(async (directory) => {
+    const path = join(directory, 'history.json');
+    await writeFile(path, LINE.replace('k1', 'é'), 'latin1');
+    await assert.rejects(readHistory(path), /line 1: .* save the file as UTF-8/);
+  });
+});
+
 test('[CHECK-2] a broken array is rejected with the line of its element', () => {
   for (const [text, message] of [
     [`[\n${LINE},\n${LINE.slice(0, -1)}`, 'line 3: not JSON: what begins here has no end'],

@@ -7,6 +7,7 @@ import { Sometimes } from '../../jepsen-lite/simulation/sometimes.ts';
 import { StateSafety } from '../../jepsen-lite/simulation/state-safety.ts';
 import { TransferSafety } from '../../jepsen-lite/simulation/transfer-safety.ts';
 import { Violations } from '../../jepsen-lite/simulation/violations.ts';
+import { encodeMembership } from '../../src/raft/index.ts';
 import type {
   Entry,
   LogIndex,
@@ -186,6 +187,35 @@ finds(
   'election-quorum',
   (logs) => logs.vote(a, 1, a),
   (logs) => logs.heartbeat(a, 1),
+);
+test('[CHECK-26] a candidate needs the majorities of the membership that it had', () => {
+  const logs = new Logs();
+  const joint = { ...membership, voters: [a, b], outgoing: [a, c] };
+  const request = { type: 'voteRequest', from: a, to: b, term: 1, lastIndex: 0, lastTerm: 0 };
+  logs.vote(a, 1, a);
+  logs.safety.sent(
+    request as PeerMessage,
+    () => [joint, membership],
+    () => 0,
+  );
+  logs.elect(a, b, 1);
+  assert.equal(logs.found, 'election-quorum');
+});
+
+const smaller = { ...membership, voters: [a, b], learners: [c] };
+const changeAt = (index: number, to: Membership): Entry => {
+  return { ...entryAt(index, 1), type: 'membership', data: encodeMembership(to) };
+};
+const snapshotAt = (index: number, of: Membership) =>
+  ({ index, term: 1, time: 0, membership: of }) as SnapshotMeta;
+
+finds(
+  'snapshot-membership',
+  (logs) => {
+    logs.append(a, changeAt(1, membership), entryAt(2, 1), entryAt(3, 1), changeAt(4, smaller));
+    logs.safety.snapshotSaved(a, snapshotAt(2, membership));
+  },
+  (logs) => logs.safety.snapshotSaved(a, snapshotAt(3, smaller)),
 );
 finds(
   'election-safety',

@@ -12,6 +12,7 @@ import { BACKUPS, ONE_MACHINE, REPLICAS } from '../../jepsen-lite/mutants/mutant
 import { parseMutants } from '../../jepsen-lite/mutants/mutant-file.ts';
 import type { MutantResult } from '../../jepsen-lite/mutants/outcome.ts';
 import { PlantingError, withEdit } from '../../jepsen-lite/mutants/planting.ts';
+import { plannedRuns } from '../../jepsen-lite/mutants/search-plan.ts';
 import { simulatedWorkloads } from '../../jepsen-lite/workloads/index.ts';
 import { inThird } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
@@ -84,6 +85,30 @@ test('[KIT-8] mutants finds a bug, with exit code 0', inThird(2), async () => {
   assert.equal(result.explored.options, '--empty --timeouts 1');
   assert.equal(summary.killed, 1);
   assert.equal(code, 0);
+});
+
+test('[KIT-8] without hints, each simulator and most workloads take turns', () => {
+  const bug = { id: 'x', breaks: 'all', file: 'src/x.js', text: 'a', replacement: '' };
+  const runs = plannedRuns(bug, 7, 10_000).take(120).toArray();
+  const seedsOf = (name?: string) =>
+    runs.filter(({ overrides }) => overrides.workload === name).map(({ seed }) => seed);
+  for (const name of [undefined, REPLICAS, BACKUPS, ONE_MACHINE])
+    assert.deepEqual(seedsOf(name).slice(0, 3), [7, 8, 9], name);
+  const missing = Object.keys(simulatedWorkloads).filter((name) => seedsOf(name).length === 0);
+  assert.deepEqual(missing, ['lock-unfenced', 'extremes', 'overload']);
+
+  const hinted = plannedRuns({ ...bug, workload: 'lock' }, 7, 10_000).take(2);
+  assert.deepEqual(hinted.map(({ seed, overrides }) => `${seed} ${overrides.workload}`).toArray(), [
+    '7 lock',
+    '8 lock',
+  ]);
+});
+
+test('[KIT-7] the bugs that measure the search can be planted', async () => {
+  const options = ['--file', 'test/detection/bugs.json', '--list'];
+  const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
+  assert.equal(code, 0, stderr);
+  assert.equal(stdout.trim().split('\n').length, 30);
 });
 
 test('[KIT-8] bugs that every run shows are found at once', inThird(3), async () => {

@@ -10,8 +10,8 @@ const FIRST = {
   modRevision: 5,
   version: 1,
   session: undefined,
-  expiresAt: undefined,
-  time: 100,
+  untilClusterTime: undefined,
+  clusterTime: 100,
 };
 type Changes = Partial<Omit<RegistryRecord, 'text' | 'value'>> & { readonly value?: string };
 
@@ -23,11 +23,15 @@ function record({ value = 'a', ...changes }: Changes = {}): RegistryRecord {
 function made(brief = false): OwnKey {
   const key = new OwnKey('k');
   const expiresAt = brief ? 150 : undefined;
-  key.wrote(record({ expiresAt }), { type: 'put', value: 'a', ttlMs: brief ? 50 : undefined });
+  key.wrote(record({ untilClusterTime: expiresAt }), {
+    type: 'put',
+    value: 'a',
+    ttlMs: brief ? 50 : undefined,
+  });
   return key;
 }
 
-const SECOND = { value: 'b', modRevision: 7, version: 2, time: 140 };
+const SECOND = { value: 'b', modRevision: 7, version: 2, clusterTime: 140 };
 
 test('[CHECK-34] the value that the writer left is accepted, and so is the end of its TTL', () => {
   const key = made();
@@ -39,7 +43,7 @@ test('[CHECK-34] the value that the writer left is accepted, and so is the end o
   key.wrote(record({ createRevision: 9, modRevision: 9 }), { type: 'put', value: 'a' });
   const brief = made(true);
   brief.read(undefined, 100);
-  const again = { createRevision: 8, modRevision: 8, time: 150 };
+  const again = { createRevision: 8, modRevision: 8, clusterTime: 150 };
   brief.wrote(record(again), { type: 'put', value: 'a' });
 });
 
@@ -47,14 +51,14 @@ const WRONG: readonly (readonly [what: string, message: RegExp, act: () => void]
   ['another value', /in a read it is/, () => made().read(record({ value: 'b' }), 100)],
   ['a write done twice', /"version":3/, () => write(made(), { version: 3 })],
   ['a key that begins anew', /"createRevision":7/, () => write(made(), { createRevision: 7 })],
-  ['a TTL that stays', /"expiresAt":150/, () => write(made(true), { expiresAt: 150 })],
+  ['a TTL that stays', /"expiresAt":150/, () => write(made(true), { untilClusterTime: 150 })],
   ['a revision that goes back', /revision 4 follows 5/, () => write(made(), { modRevision: 4 })],
   ['a key that vanished', /though it was not removed/, () => made().read(undefined, 100)],
   [
     'a key that outlives its TTL',
     /was due before/,
     () => {
-      made(true).read(record({ expiresAt: 150 }), 150);
+      made(true).read(record({ untilClusterTime: 150 }), 150);
     },
   ],
   [
@@ -87,7 +91,7 @@ for (const [what, message, act] of WRONG) {
 }
 
 test('[CHECK-34] an increment keeps TTL and session, and a session may take its key along', () => {
-  const kept = { value: '3', session: 9, expiresAt: 600 };
+  const kept = { value: '3', session: 9, untilClusterTime: 600 };
   const counted = (changes: Changes): OwnKey => {
     const key = new OwnKey('k');
     key.wrote(record(kept), { type: 'put', value: '3', ttlMs: 500, ephemeral: true });
@@ -95,7 +99,13 @@ test('[CHECK-34] an increment keeps TTL and session, and a session may take its 
     return key;
   };
   counted({ value: '7' }).read(undefined, 140);
-  assert.throws(() => counted({ value: '7', expiresAt: undefined }), /after a write/);
+  assert.throws(() => counted({ value: '7', untilClusterTime: undefined }), /after a write/);
   assert.throws(() => counted({ value: '7', session: undefined }), /after a write/);
-  counted({ value: '4', version: 1, createRevision: 7, session: undefined, expiresAt: undefined });
+  counted({
+    value: '4',
+    version: 1,
+    createRevision: 7,
+    session: undefined,
+    untilClusterTime: undefined,
+  });
 });

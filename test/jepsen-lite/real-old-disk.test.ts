@@ -12,7 +12,7 @@ import { reportsDamage } from '../../jepsen-lite/real/process-supervisor.ts';
 import { OldDisks } from '../../jepsen-lite/real/old-disks.ts';
 import { coreOf, nextRestoreStep } from '../../jepsen-lite/real/restore-membership.ts';
 import { workloads } from '../../jepsen-lite/workloads/index.ts';
-import { createStore } from '../../src/cli/store-choice.ts';
+import { storeIn } from '../../src/cli/store-choice.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import { encodeMembership } from '../../src/raft/index.ts';
 import type { Entry, LogIndex, NodeId, Term } from '../../src/raft/index.ts';
@@ -43,7 +43,7 @@ function membershipOf(index: number, voter: string): Entry {
 }
 
 async function inStore<T>(directory: string, use: (store: LogStore) => Promise<T>): Promise<T> {
-  const store = await createStore('sqlite', directory);
+  const store = await storeIn('sqlite', directory);
   await store.open({ newStoreId: 'first' });
   try {
     return await use(store);

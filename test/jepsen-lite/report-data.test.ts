@@ -1,7 +1,7 @@
 /** Data that a page computes from its record: columns, rows, moments, buckets, excerpts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { decodePage, encodePage } from '../../jepsen-lite/report/encoding.ts';
 import { excerptOf } from '../../jepsen-lite/report/excerpt.ts';
@@ -38,8 +38,8 @@ const operations = fc.array(
   ),
 );
 
-test('a history survives its encoding as columns, including unknown fields', () => {
-  fc.assert(
+test('a history survives its encoding as columns, including unknown fields', async () => {
+  await fc.assert(
     fc.property(operations, (history) => {
       const written = { record: { ...record, history: history as Operation[] }, orders: [] };
       const read = decodePage(JSON.parse(JSON.stringify(encodePage(written))));

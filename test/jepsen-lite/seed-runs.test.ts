@@ -33,6 +33,13 @@ test('[KIT-9] threads change neither the reports of seeds nor their order', asyn
   assert.equal(together[0]?.result, undefined);
 });
 
+test('[KIT-9] a simulated lack of memory ends no thread', async () => {
+  const overrides = { ...OVERRIDES, nodes: 3, faultsMs: 3_000, extras: ['apply'] } as const;
+  const runs = await reports(2, { ...ORDER, overrides, whole: true });
+  assert.ok(runs.some(({ result }) => result!.record.sometimes.applyFailed! > 0));
+  for (const { line } of runs) assert.match(line, /: passed/);
+});
+
 test('[KIT-9] ending the iteration ends the threads; an error in a run is thrown', async () => {
   for await (const { seed } of seedRuns({ from: 1, to: 1_000_000 }, 2, ORDER)) {
     if (seed === 2) break;

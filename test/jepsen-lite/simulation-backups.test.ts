@@ -14,7 +14,7 @@ const SITUATIONS = [
   'throttled',
   'yielded',
   'secretRejected',
-  'soleVoter',
+  'reverted',
   'shortGrace',
   'copies',
 ];
@@ -39,20 +39,13 @@ test('[AUTO-4] killed replicas return although a probe ends each start', async (
   assert.ok('startLimited' in (await passes(28)).situations);
 });
 
-test('[AUTO-26] a recovery counts the silence that it has waited', async () => {
-  const lines: string[] = [];
-  const scenario = { size: 3, isEphemeral: true, isInMemory: true };
-  const { violation } = await runBackups({ seed: 10, scenario, print: (line) => lines.push(line) });
-  assert.equal(violation, undefined);
-  assert.match(lines.join('\n'), /Locks and jobs wait 0 s for their former holders/);
-});
-
 const SEEDS = {
   '[AUTO-2] a former leader is elected during the final backup': 78,
   '[AUTO-7] a sealed leader wakes beside the next cluster': 41,
   '[AUTO-7] a deposed leader wakes after the final backup': 39,
   '[AUTO-2] a replica stops while its first call to the storage has no response': 368,
   '[AUTO-2] the last offer of a spare that has drained is lost': 1835,
+  '[DURABLE-3] the replica that has begun a cluster recovers it': 162,
   '[AUTO-7] only a spare is left of replicas that have yielded to a stopped cluster': 1380,
 };
 for (const [name, seed] of Object.entries(SEEDS)) test(name, async () => void (await passes(seed)));

@@ -6,10 +6,10 @@ import { runBackups } from '../../jepsen-lite/replicas/backups/run.ts';
 import { runReplicas, type ReplicaRunResult } from '../../jepsen-lite/replicas/run.ts';
 
 const LOAD = { on: 'all', forMs: 25_000 } as const;
-const IN_MEMORY = { isEphemeral: true, isInMemory: true };
+const IN_MEMORY = { isInMemory: true };
 const SERVICES = [
   { name: 'in memory', run: runReplicas, scenario: IN_MEMORY },
-  { name: 'on disks', run: runReplicas, scenario: { isEphemeral: false, isInMemory: false } },
+  { name: 'on disks', run: runReplicas, scenario: { isInMemory: false } },
   { name: 'with backups', run: runBackups, scenario: IN_MEMORY },
 ];
 const KILLS = [
@@ -39,4 +39,8 @@ for (const event of ['deploy', 'scale'] as const) {
 
 test('[KIT-434] busy processes that share a store fail no call, and keep their locks', async () => {
   assertPassed(await runOneMachine({ seed: 1, busy: { iterationMs: 600, forMs: 20_000 } }), 'busy');
+});
+
+test('[DURABLE-4] votes move to busy successors that always lag', async () => {
+  assertPassed(await runReplicas({ seed: 187 }), 'deploy');
 });

@@ -11,7 +11,6 @@ const SEED = 3;
 /** Three nodes that know each other, with a leader. */
 async function quietCluster(): Promise<{ cluster: SimulatedCluster; operator: Operator }> {
   const drawn = drawConfiguration(SEED, { workload: 'register', nodes: 3, clients: 0 });
-  // The first release does not report which start of a store it is.
   const cluster = new SimulatedCluster(SEED, { ...drawn, newestLevels: undefined });
   const operator = new Operator(cluster, new ClientNetwork(cluster));
   for (const id of cluster.hosts.keys()) cluster.start(id);

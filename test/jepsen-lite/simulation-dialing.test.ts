@@ -11,13 +11,14 @@ import type { Situation } from '../../jepsen-lite/simulation/sometimes.ts';
 import { thirdOf } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
-/** Any seed would do. This one reaches the situations soon. */
-const FIRST_SEED = 11;
+/** Any seed would do. These reach the situations soon. */
+const FIRST_SEED = { usual: 11, jobs: 4 };
 const MAX_SEEDS = 20;
 
 /** Runs seeds until each situation has occurred, and returns the last run. */
 async function reach(overrides: RunOverrides, ...missing: Situation[]): Promise<SimulationResult> {
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + MAX_SEEDS; seed++) {
+  const first = overrides.workload === 'jobs' ? FIRST_SEED.jobs : FIRST_SEED.usual;
+  for (let seed = first; seed < first + MAX_SEEDS; seed++) {
     const result = await runSimulation({ seed, overrides: { nodes: 3, ...overrides } });
     const { record } = result;
     assert.equal(outcomeOf(record), 'passed', `seed ${seed}: ${record.violation?.message}`);

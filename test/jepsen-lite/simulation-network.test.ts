@@ -8,6 +8,7 @@ import { SimulatedTransport } from '../../jepsen-lite/simulation/transport.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import type { PeerIdentity } from '../../src/transport/index.ts';
+import { identityOf } from '../transport/support/recorder.ts';
 
 const NOTICE_MS = 500;
 const RETRY_MS = 10;
@@ -47,16 +48,7 @@ class Pair {
 
   start(id: NodeId, storeId: string): NetworkNode {
     const address = ADDRESSES.get(id)!;
-    const own: PeerIdentity = {
-      id,
-      clusterName: 'test',
-      clusterId: '',
-      storeId,
-      address,
-      foundingPeers: '',
-      configuration: '',
-      founding: undefined,
-    };
+    const own: PeerIdentity = identityOf(id, { storeId, address });
     const reported: string[] = [];
     const life = new SimulatedProcess(this.world, id);
     const transport = new SimulatedTransport(this.network, life, id, address);

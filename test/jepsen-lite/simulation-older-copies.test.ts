@@ -12,7 +12,6 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 async function runOf(...others: readonly Fault[]): Promise<RunRecord> {
   const seed = 3;
   const overrides = { workload: 'register', faultsMs: 4_000, nodes: 3, clients: 1, extras: [] };
-  // Nodes of the first release do not report their log position.
   const configuration = { ...drawConfiguration(seed, overrides), newestLevels: undefined };
   const links = bothDirections(['n2'], ['n1', 'n3']);
   const faults: readonly Fault[] = [

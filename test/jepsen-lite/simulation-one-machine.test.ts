@@ -20,6 +20,7 @@ test('[SHARE-1] [SHARE-2] [SHARE-7] [SHARE-11] runs pass, and meet what matters'
     'killedInStop',
     'longFreeze',
     'nodeFailed',
+    'reverted',
     'stopAll',
   ];
   for (let seed = 1; seed <= (missing.length > 0 ? MAX_SEEDS : SEEDS); seed++) {

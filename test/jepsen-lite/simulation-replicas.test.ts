@@ -21,7 +21,7 @@ const PLAIN: Partial<Scenario> = {
   fillMs: 0,
   neighborSize: 0,
   isInMemory: false,
-  manualRecovery: true,
+  recovers: true,
 };
 
 async function passes(seed: number, scenario: Partial<Scenario> = {}): Promise<ReplicaRunResult> {
@@ -101,7 +101,7 @@ test('[REPLICA-73] a spare that returns first bootstraps nothing', async () => {
 });
 
 test('[REPLICA-74] of three copies of a store, two stop', async () => {
-  const { situations } = await passes(1, calm([{ type: 'copy' }], { size: 1 }));
+  const { situations } = await passes(1, calm([{ type: 'copy' }], { size: 1, voters: 1 }));
   assert.ok(situations['outdated']! >= 2);
 });
 
@@ -109,53 +109,39 @@ test('[REPLICA-74] of two copies one waits, if only its discovery lists both', a
   assert.equal((await passes(1442)).situations['copy'], 1);
 });
 
-test('[REPLICA-77] the survivor of two goes on only if the other store cannot return', async () => {
-  const pair = { size: 2, recovers: false, patienceMs: 45_000 };
-  const lose = async (isEphemeral: boolean) => {
-    const { situations } = await passes(
-      1,
-      calm([{ type: 'killLeader' }], { ...pair, isEphemeral }),
-    );
-    return situations['majorityLost'];
-  };
-  assert.deepEqual([await lose(true), await lose(false)], [undefined, 1]);
-});
-
-const SELF_HEALING = { isEphemeral: true, manualRecovery: false };
-
 test('[REPLICA-121] a release that crashes costs a single replica nothing', async () => {
   const release = { surge: 1, crashMs: 1_000, minReadyMs: 5_000, rollbackMs: 20_000 };
   const changes = [{ type: 'badRelease', ...release } as const];
-  const { situations } = await passes(1, calm(changes, { size: 1, isEphemeral: false }));
+  const { situations } = await passes(1, calm(changes, { size: 1, voters: 1 }));
   assert.deepEqual([situations['resumed']! > 0, situations['majorityLost']], [true, undefined]);
 });
 
-test('[REPLICA-122] two of three persistent stores serve after a stop and a crash', async () => {
-  const { situations } = await passes(1, calm([{ type: 'reboot' }], { isEphemeral: false }));
-  assert.deepEqual([situations['voteKept'], situations['majorityLost']], [1, undefined]);
+test('[REPLICA-122] [DURABLE-4] two of three stores serve after a stop and a crash', async () => {
+  const { situations } = await passes(1, calm([{ type: 'reboot' }]));
+  assert.deepEqual([situations['voteKept']! > 0, situations['majorityLost']], [true, undefined]);
 });
 
-test('[REPLICA-123] one survivor recovers by itself, and all others join it', async () => {
-  for (const staysListed of [false, true]) {
-    const lost = { type: 'disaster', staysListed } as const;
-    const { situations } = await passes(1, calm([lost], { ...SELF_HEALING, size: 5 }));
-    const { recover, majorityLost, bootstrappedAgain } = situations;
-    assert.deepEqual([recover, majorityLost, bootstrappedAgain], [1, undefined, undefined]);
-  }
-});
-
-test('[REPLICA-124] [REPLICA-125] a first start gets past its obstacles', async () => {
-  for (const obstacle of ['blindReplica', 'oldProcesses'] as const) {
-    const steps = [{ change: { type: 'create', obstacle } as const, faultsMs: 0 }];
-    assert.equal((await passes(1, { ...PLAIN, ...SELF_HEALING, steps })).situations[obstacle], 1);
-  }
-});
-
-test('[REPLICA-125] stores that return too late do not serve beside a new cluster', async () => {
-  const scenario = { ...SELF_HEALING, size: 2 };
-  const { situations } = await passes(
-    1,
-    calm([{ type: 'disaster', survivors: 0, staysListed: true }], scenario),
+test('[DURABLE-2] empty replicas behind a hidden partition begin no cluster', async () => {
+  const { situations } = await passes(1, calm([{ type: 'hiddenPartition' }]));
+  assert.deepEqual(
+    [situations['hiddenPartition'], situations['bootstrappedAgain']],
+    [1, undefined],
   );
-  assert.equal(situations['outlived'], 2);
+});
+
+test('[DURABLE-2] [DURABLE-4] a first start gets past its obstacles', async () => {
+  for (const obstacle of ['oneAtATime', 'oldProcesses'] as const) {
+    const steps = [{ change: { type: 'create', obstacle } as const, faultsMs: 0 }];
+    assert.equal((await passes(1, { ...PLAIN, steps })).situations[obstacle], 1);
+  }
+});
+
+test('[DURABLE-3] survivors wait for a person, and all join the one that recovers', async () => {
+  const lost = calm([{ type: 'disaster' }], { size: 5, patienceMs: 120_000 });
+  const { recover, majorityLost, bootstrappedAgain } = (await passes(1, lost)).situations;
+  assert.deepEqual([majorityLost, recover, bootstrappedAgain], [1, 1, undefined]);
+});
+
+test('[DURABLE-6] a replica at the former address of its lost leader names a command', async () => {
+  assert.ok('majorityLost' in (await passes(106)).situations);
 });

@@ -1,8 +1,8 @@
 /** `testLogStoreUnderFaults`: a user's log store in simulated clusters. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { after, test } from 'node:test';
 import { testLogStoreUnderFaults } from 'holdfast/jepsen-lite';
 import { JournalLogStore } from '../../examples/swap-the-store/journal-log-store.ts';
@@ -19,8 +19,12 @@ const unexpected = (): never => assert.fail('nothing is registered');
 const journal: Create = (path) => new JournalLogStore({ path });
 
 /** Runs the registered tests, one after another, until one fails, and returns its error. */
-async function firstFailure(create: Create, seeds: string): Promise<string | undefined> {
-  const runs: (() => Promise<void>)[] = [];
+async function firstFailure(
+  create: Create,
+  seeds: string,
+  said: string[] = [],
+): Promise<string | undefined> {
+  const runs: ((context: object) => Promise<void>)[] = [];
   testLogStoreUnderFaults({
     test: (_name, run) => runs.push(run),
     create,
@@ -33,7 +37,7 @@ async function firstFailure(create: Create, seeds: string): Promise<string | und
   });
   for (const run of runs) {
     try {
-      await run();
+      await run({ diagnostic: (text: string) => said.push(text) });
     } catch (error) {
       return String(error);
     }
@@ -50,8 +54,28 @@ function broken(change: (store: JournalLogStore) => void): Create {
   };
 }
 
+const forgetful = broken((store) => {
+  const open = store.open.bind(store);
+  store.open = async (options) => {
+    const recovered = await open(options);
+    const { votedFor: _, ...metadata } = recovered.metadata;
+    return { ...recovered, metadata: { ...metadata, votedFor: undefined } };
+  };
+});
+
+/** Keeps the data in `server`, under a name that the directory gives, like a database server. */
+function on(server: string, create: Create): Create {
+  return (directory) => {
+    const path = join(server, basename(directory));
+    mkdirSync(path, { recursive: true });
+    return create(path);
+  };
+}
+
 test('[KIT-6] a correct store passes', async () => {
-  assert.equal(await firstFailure(journal, '1..2'), undefined);
+  const said: string[] = [];
+  assert.equal(await firstFailure(journal, '1..2', said), undefined);
+  assert.deepEqual(said, []);
 });
 
 test('[KIT-6] a store that acknowledges before it has written is found', async () => {
@@ -71,15 +95,24 @@ test('[KIT-6] a store that acknowledges before it has written is found', async (
 });
 
 test('[KIT-6] a store that forgets its vote when it is opened again is found', async () => {
-  const forgetful = broken((store) => {
-    const open = store.open.bind(store);
-    store.open = async (options) => {
-      const recovered = await open(options);
-      const { votedFor: _, ...metadata } = recovered.metadata;
-      return { ...recovered, metadata: { ...metadata, votedFor: undefined } };
-    };
-  });
   const failure = (await firstFailure(forgetful, '1..12')) ?? '';
+  assert.match(failure, /violation of durability: n\d came back in term \d+ without its vote/);
+});
+
+test('[KIT-60] a correct store on a server passes, and leaves no data there', async () => {
+  const server = join(folder, 'sound');
+  const said: string[] = [];
+  assert.equal(await firstFailure(on(server, journal), '1..2', said), undefined);
+  assert.match(said.join(), /^not tested: a kill that gives the store no time to close/);
+  const left = readdirSync(server, { recursive: true, withFileTypes: true });
+  assert.deepEqual(
+    left.filter((one) => one.isFile()),
+    [],
+  );
+});
+
+test('[KIT-60] a store on a server that forgets its vote is found', async () => {
+  const failure = (await firstFailure(on(join(folder, 'forgetful'), forgetful), '1..12')) ?? '';
   assert.match(failure, /violation of durability: n\d came back in term \d+ without its vote/);
 });
 

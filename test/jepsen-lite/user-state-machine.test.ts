@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { simulate } from '../../jepsen-lite/index.ts';
 import type { MachineClient, Operation, RunsResult } from '../../jepsen-lite/index.ts';
+import { realWarningsOf } from '../../jepsen-lite/user/own-test.ts';
 import type { StateMachine } from '../../src/index.ts';
 import { bytesOf, Counters, valueOf } from './support/counters.ts';
 
@@ -45,6 +46,22 @@ test('[KIT-5] a correct state machine passes, and its clients get results', asyn
   assert.equal(passed, true, summary);
   assert.equal(runs, 3);
   assert.match(summary, /^3 runs: 3 passed, .*\n\d{2,} operations under \d+ faults/);
+});
+
+test('[KIT-5] a pass says that `appliedIndex` was not tested', async () => {
+  class Resuming extends Counters {
+    appliedIndex(): number {
+      return 0;
+    }
+  }
+  const { passed, summary } = await underFaults(() => new Resuming(), '1');
+  assert.equal(passed, true, summary);
+  assert.match(summary, /not tested: appliedIndex/);
+  const ofReal = [Resuming, Counters].map((Machine) =>
+    realWarningsOf({ stateMachine: () => new Machine(), workload: addAndRead }).join(),
+  );
+  assert.match(ofReal[0]!, /not tested: appliedIndex/);
+  assert.equal(ofReal[1], '');
 });
 
 test('[KIT-5] apply that depends on chance is found without any check', async () => {
@@ -95,6 +112,17 @@ test('[KIT-300] a snapshot whose later chunks show later commands is found', asy
   const { failure, summary } = await underFaults(() => new Live(), '1');
   assert.equal(failure?.violation.check, 'snapshot-changes', summary);
   assert.match(summary, /a snapshot that was begun after entry \d+ changed when more commands /);
+});
+
+test('[KIT-300] a snapshot may await before it fixes its view', async () => {
+  class Awaiting extends Counters {
+    override async *snapshot(): AsyncIterable<Uint8Array> {
+      await Promise.resolve();
+      yield Buffer.from(JSON.stringify(this.entries()));
+    }
+  }
+  const { passed, summary } = await underFaults(() => new Awaiting(), '1');
+  assert.equal(passed, true, summary);
 });
 
 test('[KIT-300] a snapshot that throws is found', async () => {

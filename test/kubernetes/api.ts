@@ -47,10 +47,11 @@ export class Api {
   /** Rejects with an `ApiError` unless the status is one of success. */
   async text(method: string, path: string, body?: object, accept = '*/*'): Promise<string> {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      this.#request(method, path, accept)
-        .on('response', resolve)
-        .on('error', reject)
-        .end(body && JSON.stringify(body));
+      const json = body && JSON.stringify(body);
+      const sent = this.#request(method, path, accept).on('response', resolve).on('error', reject);
+      // Node.js adds no length to the body of a DELETE.
+      if (json) sent.setHeader('content-length', Buffer.byteLength(json));
+      sent.end(json);
     });
     const [content, status] = [await text(response), response.statusCode!];
     if (status < 300) return content;

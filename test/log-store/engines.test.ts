@@ -129,10 +129,8 @@ test('[LOG-503] a system that cannot sync directories, as Windows, has stores', 
   const handle = await open('.');
   const handles = Object.getPrototypeOf(handle) as typeof handle;
   await handle.close();
-  const sync = Reflect.get(handles, 'sync') as Method;
-  t.mock.method(handles, 'sync', async function (this: typeof handle) {
-    return (await this.stat()).isDirectory() ? reject() : sync.call(this);
-  });
+  // As under Yarn's Plug'n'Play.
+  t.mock.method(handles, 'sync', () => Promise.reject(new Error('Method not implemented.')));
   syncBuiltinESMExports();
   t.after(() => {
     t.mock.restoreAll();

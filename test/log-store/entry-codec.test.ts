@@ -39,8 +39,8 @@ const anyEntry = fc.record({
   recorded: fc.constant(undefined),
 });
 
-test('[L12] [LOG-17] every kind of record decodes to what was encoded', () => {
-  fc.assert(
+test('[L12] [LOG-17] every kind of record decodes to what was encoded', async () => {
+  await fc.assert(
     fc.property(fc.array(anyEntry, { minLength: 1, maxLength: 8 }), (list: Entry[]) => {
       const total = encodeRecords(list);
       const bytes = joinRecords(list);

@@ -112,6 +112,12 @@ for (const store of ['createSmallSegments', 'createSqlite']) {
   });
 }
 
+for (const store of ['createSmallSegments', 'createSqlite']) {
+  test(`[BUSY-20] ${store}: the threads end with the last store, and start with the next`, (t) => {
+    assert.equal(runChild(t, store, 'closing'), 'written\n');
+  });
+}
+
 test('[BUSY-20] where no Worker can start, the thread pool takes the writes', (t) => {
   assert.equal(runChild(t, 'createSmallSegments', 'no-worker'), 'written\n');
 });

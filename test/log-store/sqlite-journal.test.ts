@@ -159,6 +159,52 @@ test('[LOG-23] sqlite: a disk that stays full after a checkpoint damages nothing
   assert.deepEqual(readdirSync(directory), ['log.db']);
 });
 
+/** Its checkpoint stops before the mark `moved`. Then it ends `when` given, without a close. */
+const FAILING = `(async () => {
+  const { path, driver, adapter, when } = require('node:worker_threads').workerData;
+  const { default: Database } = await import(driver);
+  const { SqliteMedium } = await import(adapter);
+  const { exec } = Database.prototype;
+  Database.prototype.exec = function (sql) {
+    const at = sql.indexOf('PRAGMA wal_checkpoint');
+    if (at < 0) return exec.call(this, sql);
+    exec.call(this, sql.slice(0, at));
+    if (when === 'in the checkpoint') process.exit();
+    throw new Database.SqliteError('full', 'SQLITE_FULL');
+  };
+  if (when === 'in the next start') Database.prototype.prepare = () => process.exit();
+  const medium = new SqliteMedium({ Database, path, synchronous: 'full' });
+  const bytes = Buffer.from('acknowledged');
+  await medium.open(bytes);
+  await medium.commit({ records: [], removed: [], added: [{ first: 1, last: 1, bytes }] });
+  process.exit();
+})()`;
+
+for (const ends of [
+  ['in the checkpoint'],
+  ['after the checkpoint'],
+  ['after the checkpoint', 'in the next start'],
+]) {
+  test(`[LOG-23] sqlite: a checkpoint fails, and a Worker ends ${ends.at(-1)}`, async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'holdfast-sqlite-'));
+    t.after(() => rmSync(directory, { recursive: true }));
+    const path = join(directory, 'log.db');
+    const driver = import.meta.resolve('better-sqlite3');
+    const adapter = import.meta.resolve('../../adapters/sqlite/sqlite-medium.js');
+    for (const when of ends) {
+      const workerData = { path, driver, adapter, when };
+      await once(new Worker(FAILING, { eval: true, workerData }), 'exit');
+    }
+    const medium = new SqliteMedium({ Database, path, synchronous: 'full' });
+    const bytes = Buffer.from('acknowledged');
+    await medium.open(bytes);
+    assert.deepEqual(medium.readBlock(1), bytes);
+    await medium.commit({ records: [], removed: [], added: [{ first: 2, last: 2, bytes }] });
+    await medium.close();
+    assert.deepEqual(readdirSync(directory), ['log.db']);
+  });
+}
+
 /** Without syncs, this Worker spends most of its time in checkpoints. */
 const CHECKPOINTING = `(async () => {
   const { parentPort, workerData: { path, driver, adapter } } = require('node:worker_threads');

@@ -1,13 +1,16 @@
 /**
  * Writes enough entries for several segments, in a process whose pool has one thread.
  *
- * Arguments: a directory, the name of a function in `stores.ts`, and `full-pool` or `no-worker`.
+ * Arguments: a directory, the name of a function in `stores.ts`, and `full-pool`, `no-worker`
+ * or `closing`.
  */
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import threads from 'node:worker_threads';
 import { chunksOf, entries, index, snapshotMeta } from '../../src/log-store/conformance/rig.ts';
 import { DiskThread } from '../../src/log-store/disk-thread.ts';
@@ -37,6 +40,25 @@ if (mode === 'no-worker') {
   Reflect.set(threads, 'Worker', undefined);
   syncBuiltinESMExports();
   await store.open({ newStoreId: 'a store' });
+  await write();
+} else if (mode === 'closing') {
+  let [started, ended] = [0, 0];
+  process.on('worker', (worker) => {
+    started++;
+    worker.once('exit', () => ended++);
+  });
+  const other = create(join(directory, 'other'));
+  await other.open({ newStoreId: 'another store' });
+  await other.close();
+  await store.open({ newStoreId: 'a store' });
+  await other.open({ newStoreId: 'another store' });
+  await other.close();
+  await sleep(500);
+  assert.ok(started > ended, 'a thread stays for the open store');
+  await store.close();
+  await until('all threads have ended', () => started === ended);
+  await store.open({ newStoreId: 'a store' });
+  await until('a new thread has started', () => started > ended);
   await write();
 } else {
   await store.open({ newStoreId: 'a store' });

@@ -1,6 +1,7 @@
 /** The date in `apply`, timers with a date, and schedules. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { levelFor } from '../../src/base/index.ts';
 import type { ScheduleOptions } from '../../src/machine/index.ts';
 import { effectId, originOf } from '../../src/machine/effects/effect.ts';
 import { CommandKind } from '../../src/machine/messages.ts';
@@ -18,12 +19,19 @@ import {
 import { commandOf, run, scriptedRig, type Script } from './support/scripted.ts';
 
 const NOTE: Script = { notesCall: true };
+/** The last level at which `apply` accepts a rule that never runs. */
+const UNCHECKED = levelFor('runnableSchedules') - 1;
 const BERLIN = { cron: '0 2 * * *', timeZone: 'Europe/Berlin' };
 
 const duesOf = (rig: Rig): readonly string[] => callsOf(rig).map(({ due }) => due!.slice(5, 16));
 
-function scheduled(date: string, when: string | ScheduleOptions, script = NOTE): Rig {
-  const rig = calendarRig(date);
+function scheduled(
+  date: string,
+  when: string | ScheduleOptions,
+  script = NOTE,
+  level?: number,
+): Rig {
+  const rig = calendarRig(date, level);
   run(rig, { schedule: ['job', when, script] });
   settle(rig);
   return rig;
@@ -259,7 +267,7 @@ test('[SM-203] a rule without a date is a dead letter, and a malformed one is re
     ['0 0 L-2 * *', /L-2/],
   ] as const;
   for (const [when, why] of wrong) {
-    const rig = scheduled('2027-01-10T12:00:00Z', when);
+    const rig = scheduled('2027-01-10T12:00:00Z', when, NOTE, UNCHECKED);
     assert.match(deadLettersOf(rig)[0]!.error!, why);
     assert.equal(rig.machine.view.machineSizes[0]!.timers, 0);
   }
@@ -273,7 +281,7 @@ test('[SM-203] a rule without a date is a dead letter, and a malformed one is re
 const MISSPELT = { ...BERLIN, timeZone: 'Europe/Berln' };
 
 test('[SM-900] the old rule stays until the new one has a date', () => {
-  const rig = scheduled('2027-01-10T12:00:00Z', BERLIN);
+  const rig = scheduled('2027-01-10T12:00:00Z', BERLIN, NOTE, UNCHECKED);
   run(rig, { schedule: ['job', '0 0 30 2 *', NOTE] });
   run(rig, { schedule: ['job', MISSPELT, NOTE] });
   // The old rule is due before the leader has looked at the new one.

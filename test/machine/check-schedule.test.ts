@@ -55,7 +55,7 @@ test('[SM-901] a rule without a translation is rejected with its defect', () => 
     rejects(cron, 'five or six fields');
   }
   rejects('0 24 * * *', "the hour of '0 24 * * *' is 0 to 23, not '24'");
-  rejects('*/90 * * * *', 'no step of 90');
+  rejects('*/90 * * * *', 'no step of 90: a step counts within its field');
   rejects('0 22-2 * * *', 'backward range 22-2');
   rejects('0 0 30 2 *', 'no date');
   for (const timeZone of ['Europe/Berln', 'berlin', 'Germany/Berlin']) {

@@ -163,8 +163,8 @@ const anyCommand = fc.record({
   sequence: fc.integer({ min: 0, max: 40 }),
 });
 
-test('[SM-52] replicas stay equal, though one is restored again and again', () => {
-  fc.assert(
+test('[SM-52] replicas stay equal, though one is restored again and again', async () => {
+  await fc.assert(
     fc.property(fc.array(anyCommand, { minLength: 50, maxLength: 200 }), (steps) => {
       const rig = raisedRig();
       const session = rig.open();

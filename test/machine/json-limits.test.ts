@@ -151,14 +151,14 @@ function partsOf(value: unknown): number {
   return Object.values(value).reduce<number>((sum, one) => sum + partsOf(one), own);
 }
 
-test('[SM-173] the scan counts no bracket, colon or quote within a string', () => {
+test('[SM-173] the scan counts no bracket, colon or quote within a string', async () => {
   const text = fc.string({
     unit: fc.constantFrom('"', '\\', '[', '{', ':', ']', 'a', 'x'),
     maxLength: 80,
     size: 'max',
   });
   const values = fc.array(fc.oneof(text, fc.dictionary(text, text, { maxKeys: 2 })));
-  fc.assert(
+  await fc.assert(
     fc.property(values, (value) => {
       assert.equal(checkJsonLimits(Buffer.from(JSON.stringify(value)), 'it', 2), partsOf(value));
     }),

@@ -1,18 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { CommandKeys } from '../../src/machine/command-keys.ts';
 import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { Rig } from '../registry/rig.ts';
 import { commandOf } from './support/scripted.ts';
 
 /** Returns the text that `keys.put` stores, or the message of its error. */
 function putAt(level: number, value: object): string {
+  return storedAt(level, (keys) => keys.put('k', value));
+}
+
+function storedAt(level: number, write: (keys: CommandKeys) => void): string {
   let stored = '';
   const machine = () =>
     new DefinedHostedMachine({
       writes: [''],
       state: () => ({}),
       apply(_state, _command: unknown, { keys }) {
-        keys.put('k', value);
+        write(keys);
         stored = keys.get('k')!.text();
       },
     });
@@ -40,4 +45,20 @@ test('[API-164] below level 7 `keys.put` has the rules and texts of 0.6.0', () =
     const text = `value: a value is a string, a Uint8Array, or something JSON can say (${why})`;
     assert.ok(putAt(6, value).includes(text), putAt(6, value));
   }
+});
+
+function updateAt(level: number, change: (record: string) => string): string {
+  return storedAt(level, (keys) => {
+    keys.put('k', '1');
+    keys.put('k', change(keys.get('k') as never));
+  });
+}
+
+const addOne = (record: string): string => record + '1';
+const inTemplate = (record: string): string => `${record}0`;
+
+test('[API-1036] from level 8 on, `apply` does not mistake a record for its value', () => {
+  assert.match(updateAt(8, addOne), /the record of 'k' was used as its value/);
+  assert.equal(updateAt(8, inTemplate), '10');
+  assert.equal(updateAt(7, addOne), '[object Object]1');
 });

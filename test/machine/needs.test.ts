@@ -53,7 +53,7 @@ test('[SM-115] so it is in a cluster with one state machine of its own', async (
 
 test('[SM-115] `needs` returns a version that the definition knows', async () => {
   const wrong = defineStateMachine({ needs: () => 2, state: () => ({}), apply: () => 0 });
-  const host = { propose: assert.fail, query: assert.fail };
+  const host = { propose: () => assert.fail(), query: () => assert.fail() };
   await assert.rejects(wrong.use(host).propose({}), {
     code: 'invalid-argument',
     message: /`needs` returned 2: it must be a whole number from 1 to the definition's .* is 1/,

@@ -1,7 +1,7 @@
 /** From level 5 on, digests and `verify` have one definition of equal state. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { levelFor, NEWEST_LEVEL } from '../../src/base/index.ts';
 import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { SortedMap, StateMap } from '../../src/machine/index.ts';
@@ -85,7 +85,7 @@ const SAMPLES = {
 const EARLIER = fc.constantFrom(0, 0, 0, 254);
 
 for (const [name, changes] of Object.entries(SAMPLES)) {
-  test(`[SM-854] changes of ${name} have equal digests exactly if the states are equal`, () => {
+  test(`[SM-854] changes of ${name} have equal digests exactly for equal states`, async () => {
     let equalPairs = 0;
     const sequences = fc.array(changes, { minLength: 20, maxLength: 20 });
     const property = fc.property(EARLIER, changes, sequences, (earlier, before, all) => {
@@ -112,7 +112,7 @@ for (const [name, changes] of Object.entries(SAMPLES)) {
         }
       }
     });
-    fc.assert(property, { numRuns: IS_FULL ? 1000 : 15 });
+    await fc.assert(property, { numRuns: IS_FULL ? 1000 : 15 });
     assert.ok(equalPairs > 20, `only ${equalPairs} pairs had equal net changes`);
   });
 }

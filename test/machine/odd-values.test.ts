@@ -66,7 +66,7 @@ const definition = defineStateMachine({
   state: (): Fields => ({ map: new StateMap(), one: 'first' }),
   command: ofType<string>(),
   apply(state, name): unknown {
-    if (name !== 'look') return void steps[name]!(state as Fields);
+    if (name !== 'look') return void steps[name]!(state);
     const { map, one } = state as Fields;
     const [pair, alone] = [map.get('h') as readonly unknown[] | undefined, map.get('i')];
     const isShared = [pair?.[0] === pair?.[1], pair?.[0] === alone, one === alone];

@@ -163,10 +163,10 @@ function countOf(rig: Rig, machine: string): string {
   return Buffer.from(payload).toString();
 }
 
-test('[SM-52] [SM-76] machines and their keys change together on all replicas', () => {
+test('[SM-52] [SM-76] machines and their keys change together on all replicas', async () => {
   const outcomes = new Set<string>();
   const log = fc.array(anyStep, { minLength: 400, maxLength: 400 });
-  fc.assert(
+  await fc.assert(
     fc.property(log, fc.integer({ min: 10, max: 100 }), (steps, every) => {
       const pair = new Pair();
       for (const [at, { command, session, sequence, advanceMs }] of steps.entries()) {

@@ -1,7 +1,7 @@
 /** `SortedMap` against a sorted array, with rolled-back commands, snapshots and copies. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { unreachable } from '../../src/base/index.ts';
 import {
   defineStateMachine,
@@ -128,7 +128,7 @@ const define = () =>
 
 test('[SM-42] a SortedMap is like a sorted array, after failures and on a copy', async () => {
   const definition = define();
-  const property = fc.asyncProperty(commands, fc.nat(19), async (given, copiedAt) => {
+  const property = fc.property(commands, fc.nat(19), async (given, copiedAt) => {
     const log = new Replicas(definition.create());
     let model = new SortedArray();
     for (const [i, command] of given.entries()) {

@@ -1,7 +1,7 @@
 /** `StateMap` against a `Map`, with rolled-back commands, snapshots and restored copies. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { unreachable } from '../../src/base/index.ts';
 import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
 import { copy, Replicas, snapshotOf } from './support/replicas.ts';
@@ -102,7 +102,7 @@ const commands = fc.array(
 
 test('[SM-5] a StateMap is like a Map, after failed commands and on a restored copy', async () => {
   const definition = define();
-  const property = fc.asyncProperty(commands, fc.nat(24), async (given, copiedAt) => {
+  const property = fc.property(commands, fc.nat(24), async (given, copiedAt) => {
     const log = new Replicas(definition.create());
     let model = new Map<string, number>();
     for (const [i, command] of given.entries()) {

@@ -224,10 +224,10 @@ function anyScript(then: fc.Arbitrary<Script>): fc.Arbitrary<Script> {
   return fc.record(parts, { requiredKeys: [] });
 }
 
-test('[SM-93] [SM-52] timers fire alike on a replica that is restored again and again', () => {
+test('[SM-93] [SM-52] timers fire alike on a replica that is restored repeatedly', async () => {
   const script = anyScript(anyScript(fc.constant({ note: 'last' })));
   const steps = fc.array(fc.tuple(script, fc.nat(10)), { minLength: 20, maxLength: 80 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const rig = scriptedRig();
       let other = rig.restored(rig.snapshot());

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { runInit } from '../../dist/test/support/init.js';
 import { freeAddresses } from '../../dist/test/support/ports.js';
 
 const LOAD = { jobsPerSecond: 3, jobBytes: 100_000, processBytes: 256e6 };
@@ -27,6 +28,7 @@ const replicas = discover.map((listen) => {
   });
   return replica;
 });
+await runInit({ discover });
 
 const done = () => replicas.reduce((sum, { last }) => sum + last.done, 0);
 for (let period = 1; period <= PERIODS; period++) {

@@ -10,7 +10,7 @@ process.constrainedMemory = () => processBytes;
 const { Holdfast, MemoryLogStore } = await import('../../dist/src/index.js');
 const store = new MemoryLogStore();
 const registry = { requestTimeout: '1m', sessionTtl: '1m' };
-const options = { discover, listen, create: true, store, registry, logLevel: 'error' };
+const options = { discover, listen, store, registry, logLevel: 'error' };
 const queue = (await Holdfast.start(options)).jobs.queue('reports');
 let done = 0;
 queue.work(() => void done++, { concurrency: 4 });

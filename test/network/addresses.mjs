@@ -1,5 +1,6 @@
 /** Scenarios about the addresses on which nodes listen, and their families. */
-import { readFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { PORT } from './hosts.mjs';
 import { byName, DISCOVER, eventually, outlast, startClient, startDns } from './steps.mjs';
@@ -33,6 +34,8 @@ const shippedFiles = (families) => async (network) => {
   const [app, ...nodes] = await network.hosts(NAMES, { families });
   await startDns([app], nodes, [app]);
   const peers = nodes.map((node) => `${node.name}=${byName(node)}`).join(',');
+  const [secret, secretFile] = [randomBytes(32).toString('hex'), join(app.directory, 'secret')];
+  writeFileSync(secretFile, secret);
   for (const node of nodes) {
     const config = resolve('deploy', node === nodes[0] ? 'docker' : 'kubernetes', 'node.yaml');
     const flags = ['--id', node.name, '--peers', peers, '--data', join(node.directory, 'data')];
@@ -42,11 +45,13 @@ const shippedFiles = (families) => async (network) => {
       'serve',
       '--config',
       config,
+      '--secret-file',
+      secretFile,
       ...flags,
     ]);
   }
   await probe(app, nodes);
-  await startClient(app, { endpoints: nodes.map(byName) });
+  await startClient(app, { endpoints: nodes.map(byName), secret });
 };
 
 const listedReplicas = (families, options) => async (network) => {

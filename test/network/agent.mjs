@@ -41,7 +41,8 @@ const functions = {
   ...servers,
   async startNode(options) {
     const store = new FileLogStore({ path: join(directory, 'data') });
-    holdfast = await Holdfast.start({ ...options, store, log: console.log });
+    // The hosts have no route to anything else.
+    holdfast = await Holdfast.start({ ...options, store, insecure: true, log: console.log });
   },
   async connect(options) {
     holdfast = await connect(options);

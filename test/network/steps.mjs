@@ -1,4 +1,5 @@
-/** The steps that scenarios share. Nodes and clients have default settings. */
+/** The steps that scenarios share. Nodes and clients have default settings, and no secret. */
+import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { untilWith } from '../../dist/test/support/until.js';
 import { PORT } from './hosts.mjs';
@@ -6,6 +7,8 @@ import { PORT } from './hosts.mjs';
 export const IS_QUICK = process.argv.includes('--quick');
 /** A fault outlasts the TTL of a session, which is 15 s. */
 const FAULT_MS = IS_QUICK ? 17_000 : 45_000;
+
+const HOLDFAST = resolve('bin/holdfast.js');
 
 export const DISCOVER = `dns:replicas.test:${PORT}`;
 export const byName = ({ name }) => `${name}.test:${PORT}`;
@@ -34,10 +37,18 @@ export async function startPeers(nodes, addressOf = byIp) {
   await lead(nodes[0]);
 }
 
+/** Runs a line that begins with `holdfast` on a host. */
+async function type(host, line) {
+  await host.shell(line.replace('holdfast', `'${process.execPath}' '${HOLDFAST}'`));
+  return true;
+}
+
 /** Starts replicas, and waits until all of them vote. */
 export async function startReplicas(nodes, options = {}) {
-  const common = { discover: DISCOVER, create: true, settings: { voteDelayMs: 1 } };
-  await Promise.all(nodes.map((node) => node.call('startNode', { ...common, ...options })));
+  const common = { discover: DISCOVER, settings: { voteDelayMs: 1 } };
+  const starting = nodes.map((node) => node.call('startNode', { ...common, ...options }));
+  const init = `holdfast init --discover ${String(options.discover ?? DISCOVER)}`;
+  await Promise.all([...starting, eventually(init, () => type(nodes[0], init))]);
   // Only a voter can lead.
   for (const node of nodes.toReversed()) await lead(node);
 }

@@ -1,9 +1,8 @@
 /** Comparisons of replicas by marks in the log. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HoldfastError, type StateEntry } from '../../src/base/index.ts';
+import type { StateEntry } from '../../src/base/index.ts';
 import type { CompareOptions, StateVerification } from '../../src/node/index.ts';
-import type { PeerIdentity } from '../../src/transport/index.ts';
 import { Cluster, type Instance } from './support/cluster.ts';
 
 async function compare(
@@ -47,30 +46,6 @@ test('[OWN-11] a node that was away hashes a few states at a time', async () => 
   await cluster.leader();
   await cluster.converged();
   assert.equal(machine.snapshotVersions.length, 4);
-});
-
-test('[OWN-11] states are not compared while a member runs release 0.1.0', async () => {
-  const cluster = new Cluster(['a', 'b', 'c']);
-  const leader = await cluster.startAll();
-  const { node } = cluster.follower();
-  const { id: name, address, clusterId, storeId } = node.status();
-  const terms = { foundingPeers: '', configuration: '', founding: undefined };
-  const older: PeerIdentity = {
-    id: name,
-    clusterName: 'test',
-    clusterId,
-    storeId,
-    address,
-    ...terms,
-  };
-  leader.transport.see(older);
-  await cluster.world.run(10);
-  await assert.rejects(compare(cluster, leader), (error: unknown) => {
-    assert.ok(error instanceof HoldfastError);
-    assert.equal(error.code, 'wrong-version');
-    assert.match(error.message, new RegExp(`^${name} runs release 0.1.0`));
-    return true;
-  });
 });
 
 test('[OWN-11] a comparison without a majority fails with the reason', async () => {
@@ -136,35 +111,4 @@ test('[TREE-59] only the entries are compared for a machine whose keys are in tr
     members.find(({ id }) => id === away.id),
     { id: away.id, problem: `it is not connected to ${leader.id}: check the network between them` },
   );
-});
-
-test('[OWN-22] no question about entries is asked while a member runs release 0.2', async () => {
-  const cluster = new Cluster(['a', 'b', 'c']);
-  const leader = await startDiffering(cluster, 'a');
-  const { id: name, node } = cluster.follower();
-  const { address, clusterId, storeId } = node.status();
-  const release = { release: '0.2.0', newestLevel: 2, holdsLevel: false };
-  const terms = { foundingPeers: '', configuration: '', founding: undefined };
-  const start = { startId: 'older', uptimeMs: 1, promisedMs: 0, agreement: '', firstIndex: 1 };
-  leader.transport.see({
-    id: name,
-    clusterName: 'test',
-    clusterId,
-    storeId,
-    address,
-    ...terms,
-    release: { ...release, proposedConfiguration: undefined },
-    start: {
-      ...start,
-      position: { lastTerm: 0, lastIndex: 0, term: 0 },
-      listenerStoreId: undefined,
-    },
-  });
-  const before = leader.node.appliedIndex;
-  const { diverged, differences, note } = await compare(cluster, leader);
-  assert.equal(diverged, true);
-  assert.deepEqual(differences, []);
-  const why = 'which cannot list the entries that differ: upgrade it first';
-  assert.equal(note, `${name} runs release 0.2.0, ${why}`);
-  assert.equal(leader.node.appliedIndex, before + 1);
 });

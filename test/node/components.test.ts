@@ -275,13 +275,17 @@ function observedWriter(
   put: (token: number, part: Partial<PersistRequest>, term: number, ...at: number[]) => void;
 } {
   const order: string[] = [];
-  const writer = new DiskWriter(runtime, store, {
-    durable: (token) => order.push(`durable ${token}`),
-    send: (message) => order.push(`send ${message.term}`),
-    failed: (error) => assert.fail(error),
-    recovered: () => assert.fail('it never failed'),
-    lost: (error) => assert.fail(error),
-  });
+  const writer = new DiskWriter(
+    runtime,
+    { store },
+    {
+      durable: (token) => order.push(`durable ${token}`),
+      send: (message) => order.push(`send ${message.term}`),
+      failed: (error) => assert.fail(error),
+      recovered: () => assert.fail('it never failed'),
+      lost: (error) => assert.fail(error),
+    },
+  );
   return {
     writer,
     order,
@@ -423,6 +427,8 @@ test('[NODE-19] entries of earlier terms do not yet make a leader of the leader 
     retry: () => {},
     deadline: () => 0,
     raiseLevel: () => {},
+    rejection: () => undefined,
+    isSealed: () => false,
     isAgreed: () => true,
     stateShare: () => 0,
     memoryLimit: () => undefined,

@@ -161,7 +161,7 @@ test('[SERVICE-30] a node without a leader serves local reads until a key is due
   await service.pass(20_000);
   assert.deepEqual(await service.read(), ['fails']);
   let isSaved = false;
-  service.cluster.at('a').node.readBarrier('local', (e) => (isSaved = !e), { isBackup: true });
+  service.cluster.at('a').node.readBarrier('local', (e) => (isSaved = !e), { isAsIs: true });
   await service.pass(100);
   assert.ok(isSaved);
 });

@@ -207,6 +207,11 @@ test('[LEVEL-51] each feature that a service may lack for a day raises the level
     expire: { ...TXN, success: [{ type: 'expire', key: 'k', ttlMs: 60_000 }] },
     keepTtl: KEEP_TTL,
     incrementTtl: { ...TXN, success: [{ type: 'increment', key: 'n', by: 1, ttlMs: 60_000 }] },
+    numericValues: {
+      ...TXN,
+      compares: [{ start: 'n', end: 'n\0', target: 'number', operator: 'less', operand: 9 }],
+      success: [],
+    },
     ttlReserve: { ...TXN, success: [{ type: 'expire', key: 'k', ttlMs: 60_000 }] },
   };
   // No call fails without these, and a release that crashes must keep its rollback.
@@ -216,6 +221,12 @@ test('[LEVEL-51] each feature that a service may lack for a day raises the level
     'supersededJobs',
     'untracedDates',
     'killedDrains',
+    'loggedSeal',
+    'datedBootstrap',
+    'trustedIndex',
+    'resultErrors',
+    'runnableSchedules',
+    'strictRecords',
   ];
   for (const feature of LEVELS.slice(FORMER_LEVEL).flatMap(({ brings }) => brings)) {
     if (unneeded.includes(feature)) continue;

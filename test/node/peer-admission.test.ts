@@ -4,17 +4,9 @@ import { test } from 'node:test';
 import { PeerAdmission } from '../../src/node/members/peer-admission.ts';
 import { initialMembership, type NodeId } from '../../src/raft/index.ts';
 import type { PeerIdentity } from '../../src/transport/index.ts';
+import { identityOf } from '../transport/support/recorder.ts';
 
-const own: PeerIdentity = {
-  id: 'a' as NodeId,
-  clusterName: 'test',
-  clusterId: '',
-  storeId: 'own',
-  address: 'a:1',
-  foundingPeers: '',
-  configuration: '',
-  founding: undefined,
-};
+const own = identityOf('a', { storeId: 'own' });
 const first = { ...own, id: 'x' as NodeId, address: 'x:1', storeId: 'first' };
 const second = { ...first, storeId: 'second' };
 

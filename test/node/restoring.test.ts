@@ -52,6 +52,8 @@ async function applierWith(index: number): Promise<{
   const applier = new Applier(runtime, { store, stateMachine: machine }, skips, from, {
     applied: () => undefined,
     isAwaited: () => true,
+    isOverloaded: () => false,
+    holdsCommands: () => false,
     batchApplied: () => undefined,
     restored: () => undefined,
     failed: (error) => assert.fail(error),

@@ -15,7 +15,7 @@ import { headlineOf, problemOf } from '../../src/gateways/http/page/health.ts';
 import { parseTime } from '../../src/gateways/http/page/parse-time.ts';
 import { itemsIn, Pages } from '../../src/gateways/http/page/pages.ts';
 import { roundTop } from '../../src/gateways/http/page/plot.ts';
-import { holderText, isLate, waitText } from '../../src/gateways/http/page/reasons.ts';
+import { heldText, holderText, isLate, waitText } from '../../src/gateways/http/page/reasons.ts';
 import {
   bytesText,
   durationText,
@@ -33,6 +33,7 @@ const holder: QueueEntryView = {
   client: { name: 'nightly.js', host: 'db-3', pid: 4711 },
   token: 12,
   since: 0,
+  grantedAt: 0,
   delayed: false,
 };
 const lock: LockView = {
@@ -75,6 +76,13 @@ const colors = (theme: string): Map<string, string[]> => {
   }
   return found;
 };
+
+test('[PAGE-2] without the time of its grant, the time of a holder is a bound', () => {
+  const { grantedAt: _grantedAt, ...unknown } = holder;
+  assert.equal(heldText({ ...holder, grantedAt: 6000 }, 8000), 'for 2 s');
+  assert.equal(heldText(unknown, 8000), 'for at most 8 s');
+  assert.equal(heldText({ ...unknown, delayed: true }, 8000), 'for at least 8 s');
+});
 
 test('[PAGE-2] a lock says which session holds it, since when, and when that ends', () => {
   const held = (more: Partial<QueueEntryView>): string =>

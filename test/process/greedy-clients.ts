@@ -3,6 +3,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { connect, type ConnectOptions, type HoldfastClient } from '../../src/client/index.ts';
 import {
   decodeResponse,
@@ -115,7 +116,11 @@ export class GreedyClient implements Disposable {
     const { host, port } = parseAddress(address);
     const socket = connectTcp(port, host);
     await once(socket, 'connect');
-    const hello = { clientProtocolVersion: CLIENT_PROTOCOL_VERSION, clusterName: '' };
+    const hello = {
+      clientProtocolVersion: CLIENT_PROTOCOL_VERSION,
+      newestLevel: NEWEST_LEVEL,
+      clusterName: '',
+    };
     const offer = { streamKind: 'client', version: PROTOCOL_VERSION } as const;
     const payload = encodeClientHello(hello);
     return new Promise((resolve, reject) => {

@@ -85,13 +85,17 @@ test('[ETCD-91] no read of very many keys holds the thread for 100 ms', async ()
     const numbers = Array.from({ length: BATCH }, (_, i) => from + i);
     await Promise.all(numbers.map((i) => registry.put(`m/${i}`, `${(i * 7919) % KEYS}`)));
   }
+  const sorted = (limit: number) => registry.list({ prefix: 'm/', sortBy: 'value', limit });
   await withoutStall(node, 'native', async () => {
-    const sorted = [0, 1, 1, 1].map((limit) =>
-      registry.list({ prefix: 'm/', sortBy: 'value', ...(limit > 0 && { limit }) }),
+    const [[first]] = await Promise.all([
+      Promise.all([2, 1, 1].map(sorted)),
+      assert.rejects(sorted(KEYS), { code: 'too-large' }),
+      ...Array.from({ length: 30 }, () => registry.count({ maxModRevision: 1 })),
+    ]);
+    assert.deepEqual(
+      first!.records.map((record) => record.text()),
+      ['0', '1'],
     );
-    const counted = Array.from({ length: 30 }, () => registry.count({ maxModRevision: 1 }));
-    assert.equal((await Promise.all(sorted))[0]!.records[1]!.value.length, 1);
-    await Promise.all(counted);
   });
   const gateways = Object.entries({ gRPC: grpcOf(node.address), JSON: jsonOf(node.address) });
   const writing = [{ request_put: { key: Buffer.from('other') } }, { request_range: MANY }];

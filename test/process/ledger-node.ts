@@ -11,7 +11,7 @@ export interface LedgerOptions {
   readonly listing: string;
   readonly cluster:
     | { readonly id: string; readonly peers: Readonly<Record<string, string>> }
-    | { readonly create: boolean; readonly restore?: string };
+    | { readonly restore?: string };
 }
 
 const { edition, path, listen, listing, cluster } = JSON.parse(process.argv[2]!) as LedgerOptions;

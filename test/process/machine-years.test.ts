@@ -17,6 +17,7 @@ import { statusOf } from 'holdfast/client';
 import { connect, FileLogStore, restoreBackup, saveBackup } from 'holdfast';
 import type { HoldfastClient } from 'holdfast';
 import { freePorts } from '../support/ports.ts';
+import { runInit } from '../support/init.ts';
 import { inThird } from '../support/thirds.ts';
 import type { LedgerOptions } from './ledger-node.ts';
 import { compoundDebts, ledgerOf, type Edition } from './ledger.ts';
@@ -68,11 +69,9 @@ class Deployment implements AsyncDisposable {
     return join(this.directory, `${this.#generation}-${place}`);
   }
 
-  #spawn(place: number, edition: Edition, first?: { readonly restore?: string }): Running {
+  #spawn(place: number, edition: Edition, first: { readonly restore?: string } = {}): Running {
     if (this.#hasReplicas) this.#generation++;
-    const cluster = this.#hasReplicas
-      ? { create: first !== undefined, ...first }
-      : { id: `n${place}`, peers: this.#peers };
+    const cluster = this.#hasReplicas ? first : { id: `n${place}`, peers: this.#peers };
     const listen = this.addresses[place]!;
     const options: LedgerOptions = {
       edition,
@@ -134,6 +133,7 @@ class Deployment implements AsyncDisposable {
     }
     const first = restore === undefined ? {} : { restore };
     const all = [0, 1, 2].map((place) => this.#spawn(place, edition, first));
+    if (this.#hasReplicas) await runInit({ discover: this.addresses });
     await Promise.all(all.map((one) => this.#ready(one)));
   }
 

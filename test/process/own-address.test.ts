@@ -77,7 +77,10 @@ async function accepts(host: string, port: number): Promise<boolean> {
 }
 
 const idle = (): Uint8Array => new Uint8Array();
-const stateMachine = { apply: idle, query: idle, snapshot: idle, restore: idle };
+async function* snapshot(): AsyncGenerator<Uint8Array> {
+  yield idle();
+}
+const stateMachine = { apply: idle, query: idle, snapshot, restore: idle };
 const KINDS = {
   'a fixed peer': (a: string, b: string) => ({ id: 'a', peers: { a, b } }),
   'a state machine node': (a: string, b: string) => ({
@@ -85,7 +88,7 @@ const KINDS = {
     peers: { a, b },
     stateMachine: stateMachine as unknown as StateMachine,
   }),
-  'a replica': (a: string, b: string) => ({ discover: [a, b], create: true }),
+  'a replica': (a: string, b: string) => ({ discover: [a, b] }),
 };
 
 /** Begins a start that waits for a second node, and aborts it on disposal. */
@@ -166,7 +169,8 @@ void test('[NET-70] the port opens before the names of the others resolve', asyn
 });
 
 function startAlone(options: { listen: string; advertise?: string; http?: { listen: string } }) {
-  return Holdfast.start({ id: 'a', store: new MemoryLogStore(), log: () => {}, ...options });
+  const store = new MemoryLogStore();
+  return Holdfast.start({ id: 'a', store, insecure: true, log: () => {}, ...options });
 }
 
 void test('[NET-71] a port serves each local address of its name', async () => {
@@ -210,7 +214,8 @@ void test('[DIAL-9] a start waits while DNS does not respond for its own name', 
   const log = (_level: string, line: string) => void lines.push(line);
   const start = (host: string, withinMs: number) => {
     const [store, signal] = [new MemoryLogStore(), AbortSignal.timeout(withinMs)];
-    return Holdfast.start({ id: 'a', listen: `${host}:${port}`, store, log, signal });
+    const listen = `${host}:${port}`;
+    return Holdfast.start({ id: 'a', listen, store, insecure: true, log, signal });
   };
   await assert.rejects(start('mistyped.test', 20_000), { code: 'invalid-argument' });
   const starting = start('down.test', 20_000);
@@ -227,6 +232,7 @@ void test("[NET-70] a fixed peer's port for HTTP also gets past Debian's hosts f
     id: 'a',
     peers: { a: `debian.test:${port}`, b: `other.test:${port}` },
     http: { listen: `debian.test:${http}` },
+    insecure: true,
     store: new MemoryLogStore(),
     log: () => {},
     signal: stop.signal,

@@ -1,4 +1,5 @@
 /** The bytes of requests in each protocol, for tests that send them without a client. */
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { codec } from '../../src/gateways/etcd/api/index.ts';
 import { frameMessage } from '../../src/gateways/etcd/grpc/messages.ts';
 import { encodeHeaders } from '../../src/gateways/http2/index.ts';
@@ -26,7 +27,11 @@ export function times(count: number, make: (number: number) => Uint8Array): Buff
 }
 
 export function nativeHello(clusterName = ''): Uint8Array {
-  const hello = { clientProtocolVersion: CLIENT_PROTOCOL_VERSION, clusterName };
+  const hello = {
+    clientProtocolVersion: CLIENT_PROTOCOL_VERSION,
+    newestLevel: NEWEST_LEVEL,
+    clusterName,
+  };
   const payload = encodeClientHello(hello);
   return encodeHello({ streamKind: 'client', version: PROTOCOL_VERSION, payload });
 }

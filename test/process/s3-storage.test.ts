@@ -11,9 +11,10 @@ import { defaultClient, loadSdk } from '../../adapters/s3/client.ts';
 import { s3Storage } from '../../adapters/s3/index.ts';
 import { HoldfastError, MIB } from '../../src/base/index.ts';
 import { openBackups } from '../../src/embed/open-backups.ts';
-import { MemoryLogStore } from '../../src/log-store/index.ts';
 import { NodeLogger, systemEnvironment } from '../../src/node/index.ts';
-import { resolveOptions } from '../../src/server/lifecycle/server-options.ts';
+import { thisHost } from '../../src/embed/setup/host.ts';
+import { resolveSetup } from '../../src/embed/setup/resolve.ts';
+import type { FixedSetup } from '../../src/embed/setup/setup.ts';
 import { useLocalS3 } from '../support/aws-variables.ts';
 
 type Reply = (response: ServerResponse) => unknown;
@@ -55,14 +56,10 @@ test('[AUTO-22] a preview uses a folder of its own in the bucket', async (t) => 
   const variables = { RENDER_SERVICE_ID: 'srv-7', IS_PULL_REQUEST: 'true' };
   Object.assign(process.env, variables);
   t.after(() => Object.keys(variables).forEach((name) => delete process.env[name]));
-  const node = resolveOptions({
-    id: 'a',
-    listen: '127.0.0.1:0',
-    peers: { a: '127.0.0.1:0' },
-    store: new MemoryLogStore(),
-  });
+  const options = { id: 'a', listen: '127.0.0.1:0', data: '.', backups: 's3://bucket/shop' };
+  const setup = resolveSetup(options, { host: thisHost(), log: undefined }) as FixedSetup;
   const environment = systemEnvironment(new NodeLogger({ log: () => undefined }));
-  const backups = await openBackups({ backups: 's3://bucket/shop' }, node, environment);
+  const backups = await openBackups(setup, environment);
   await backups!.recordedAddresses();
   backups!.close();
   assert.match(requests[0]!.url!, /^\/bucket\/shop\/preview-[\da-f]{16}\//);
@@ -82,6 +79,7 @@ test('[AUTO-11] create retries 409, 500 and 503, and only 412 means that it exis
   await assert.rejects(create(), { name: 'ConditionalRequestConflict' });
   for (const { headers } of requests) {
     assert.equal(headers['if-none-match'], '*');
+    assert.match(headers.authorization!, /SignedHeaders=\S*if-none-match/);
     assert.doesNotMatch(Object.keys(headers).join(), /checksum/);
   }
   assert.equal(defaultClient(await loadSdk()).config.forcePathStyle, true);
@@ -170,4 +168,12 @@ test("[AUTO-11] a variable puts the bucket into the host's name", async (t) => {
   assert.equal(defaultClient(sdk).config.forcePathStyle, true);
   process.env['AWS_S3_FORCE_PATH_STYLE'] = 'false';
   assert.equal(defaultClient(sdk).config.forcePathStyle, false);
+});
+
+test('[AUTO-11] the client is given the endpoint, unless that is to be ignored', async (t) => {
+  await mock(t, ok);
+  const sdk = await loadSdk();
+  assert.equal(defaultClient(sdk).config.isCustomEndpoint, true);
+  process.env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] = 'true';
+  assert.equal(defaultClient(sdk).config.isCustomEndpoint, false);
 });

@@ -1,6 +1,5 @@
 /** Paths and numbers as people write them. These tests change HOME and the working directory. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,10 +32,6 @@ const FORMS = [
   '%HOME%/data',
 ];
 
-function unwarned(text: string): never {
-  assert.fail(text);
-}
-
 async function withVariables<T>(set: Record<string, string>, run: () => Promise<T>): Promise<T> {
   Object.assign(process.env, set);
   try {
@@ -47,9 +42,9 @@ async function withVariables<T>(set: Record<string, string>, run: () => Promise<
 }
 
 test('[CLI-774] a path is read as a shell would have read it, or rejected', () => {
-  for (const form of FORMS) assert.equal(expandedPath('--data', form, unwarned), data, form);
+  for (const form of FORMS) assert.equal(expandedPath('--data', form), data, form);
   for (const plain of ['-', "ada's data", 'a~b/~c', '/mnt/c$/50%/a#1', "james'"]) {
-    assert.equal(expandedPath('--data', plain, unwarned), plain);
+    assert.equal(expandedPath('--data', plain), plain);
   }
   const unknown = [
     ['${HOLDFAST_UNSET}/data', 'has a variable'],
@@ -64,17 +59,19 @@ test('[CLI-774] a path is read as a shell would have read it, or rejected', () =
   }
 });
 
-test('[CLI-774] a directory that really has such a name stays in use, with a warning', () => {
+test('[CLI-774] a directory that exists only under such a name stays in use', () => {
   mkdirSync('"kept"');
   mkdirSync('$kept');
-  for (const path of ['"kept"', '$kept/new']) {
-    const warnings: string[] = [];
-    assert.equal(
-      expandedPath('--data', path, (text) => warnings.push(text)),
-      path,
-    );
-    assert.match(warnings.join(), /^--data: .* of that name exists: it is used/);
-  }
+  for (const path of ['"kept"', '$kept/new']) assert.equal(expandedPath('--data', path), path);
+});
+
+test('[CLI-774] [API-773] a path that may mean two places is rejected', () => {
+  mkdirSync('"both"');
+  mkdirSync('both');
+  const message = /may mean 'both(\/new)?', but '"both"' exists under that very name: write the/;
+  assert.throws(() => expandedPath('--data', '"both"'), message);
+  assert.throws(() => expandedPath('--data', '"both"/new'), message);
+  assert.throws(() => new FileLogStore({ path: '"both"' }), { code: 'invalid-argument', message });
 });
 
 test('[CLI-774] every source of a setting has its paths resolved', async () => {
@@ -145,8 +142,28 @@ test('[API-773] the library creates no store beside the one that was meant', asy
   await assert.rejects(inspectBackup('~/data'), rejection);
   const node = { id: 'a', peers: { a: '127.0.0.1:0' }, store: new MemoryLogStore() };
   await assert.rejects(Holdfast.start({ ...node, audit: '~/data' }), rejection);
-  const warned = once(process, 'warning');
-  await new FileLogStore({ path: '"kept"' }).close();
-  await new FileLogStore({ path: '~/new' }).close();
-  assert.match(String(await warned), /'~\/new' begins with ~, and paths are taken literally/);
+});
+
+test('[API-773] the library creates no directory whose name is shell syntax', async () => {
+  const message = /'~\/new' begins with ~, .* pass the plain path, or first create '~'/;
+  assert.throws(() => new FileLogStore({ path: '~/new' }), { code: 'invalid-argument', message });
+  await assert.rejects(
+    async () => await Holdfast.service('paths', { data: '~/new' }).registry.get('k'),
+    message,
+  );
+  assert.equal(existsSync('~'), false);
+});
+
+test('[API-773] data that exist only under the literal name open', async () => {
+  mkdirSync('~');
+  const node = { id: 'a', peers: { a: '127.0.0.1:0' } };
+  const first = await Holdfast.start({ ...node, store: new FileLogStore({ path: '~/old' }) });
+  await first.registry.put('k', 'v');
+  await first.stop();
+  await using second = await Holdfast.start({
+    ...node,
+    store: new FileLogStore({ path: '~/old' }),
+  });
+  assert.notEqual(await second.registry.get('k'), undefined);
+  assert.equal(expandedPath('--data', '~/old'), '~/old');
 });

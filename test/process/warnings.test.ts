@@ -1,11 +1,9 @@
 /** Warnings about a program's options. Each comes once, so these tests need their own process. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { setImmediate, setTimeout } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { runCli } from '../cli/run-cli.ts';
-
-const TIMEOUT_MS = 300;
 
 let node: HoldfastNode;
 before(async () => {
@@ -47,23 +45,4 @@ test('[API-771] a new password with untypable characters gives a warning', async
     node.registry.access.addUser('a', { password: '\ufeffa' }),
   );
   assert.match(warning ?? '', /^a new password begins with a byte order mark/);
-});
-
-test('[API-775] a wait for a lock that outlasts `timeout` gives one warning', async () => {
-  const { registry } = node;
-  const behindHolder = (wait: () => Promise<unknown>): Promise<readonly string[]> =>
-    warningsOf(async () => {
-      const holder = await registry.acquire('busy');
-      const waiting = wait();
-      while ((await registry.lockQueue('busy')).length < 2) await setTimeout(5);
-      await setTimeout(TIMEOUT_MS + 50);
-      await holder.unlock();
-      await waiting;
-    });
-  const withLock = (more: object) => () =>
-    registry.withLock('busy', { timeout: TIMEOUT_MS, ...more }, () => Promise.resolve());
-  assert.deepEqual(await behindHolder(withLock({ wait: '1m' })), []);
-  const warning = /waits for lock 'busy' after 300 ms: .* the wait for the lock, set `wait`$/;
-  assert.match((await behindHolder(withLock({}))).join('|'), warning);
-  assert.deepEqual(await behindHolder(withLock({})), []);
 });

@@ -23,7 +23,7 @@ test('the list has exports, methods, inherited and nested options, variables and
     'member Holdfast.service(options)',
     'member Holdfast.start(options).peers',
     'member ServiceOptions.backups',
-    'member ServiceOptions.settings.electionTimeoutMs',
+    "member StartOptions.store = 'sqlite'",
     'member ReplicaOptions.http',
     'member NodeSettings.electionTimeoutMs',
     'member Registry.put',

@@ -52,10 +52,10 @@ function* partsOf(log: readonly Uint8Array[], lengths: readonly number[]): Gener
   yield part;
 }
 
-test('[REG-86] batched commands do what they do one after another', () => {
+test('[REG-86] batched commands do what they do one after another', async () => {
   const lengths = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 });
   let most = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(everyLog(80), lengths, (log, sizes) => {
       const [together, alone] = [new Rig(), new Rig()];
       for (const rig of [together, alone]) rig.raise();

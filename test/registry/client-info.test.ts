@@ -18,8 +18,8 @@ const plain = fc.uint8Array({ maxLength: 40 });
 const marked = plain.map((rest) => Uint8Array.from([...MARK, ...rest]));
 const anyMetadata = fc.oneof(plain, marked);
 
-test('[WHO-1] metadata reads back with and without a description of the client', () => {
-  fc.assert(
+test('[WHO-1] metadata reads back with and without a description of the client', async () => {
+  await fc.assert(
     fc.property(fc.option(anyClient, { nil: undefined }), anyMetadata, (client, metadata) => {
       const whole = client === undefined ? { metadata } : { client, metadata };
       assert.deepEqual(decodeSessionMetadata(encodeSessionMetadata(whole)), whole);
@@ -31,8 +31,8 @@ test('[WHO-1] metadata reads back with and without a description of the client',
   assert.deepEqual(decodeSessionMetadata(stored), { client, metadata });
 });
 
-test('[WHO-1] metadata of a client that does not describe itself stays as it is', () => {
-  fc.assert(
+test('[WHO-1] metadata of a client that does not describe itself stays as it is', async () => {
+  await fc.assert(
     fc.property(plain, (metadata) => {
       assert.equal(encodeSessionMetadata({ metadata }), metadata);
       assert.deepEqual(decodeSessionMetadata(metadata), { metadata });

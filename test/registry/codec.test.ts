@@ -94,8 +94,8 @@ function lived(log: readonly { header: object; command: Parameters<Rig['do']>[0]
   return rig;
 }
 
-test('[REG-23] commands, queries and lease queries decode to what was encoded', () => {
-  fc.assert(
+test('[REG-23] commands, queries and lease queries decode to what was encoded', async () => {
+  await fc.assert(
     fc.property(anyStep, fc.maxSafeNat(), (step, login) => {
       const { command } = step;
       const header = { ...step.header, login };
@@ -118,8 +118,8 @@ test('[REG-23] commands, queries and lease queries decode to what was encoded', 
   assert.deepEqual(decodeLeaseResponse(encodeLeaseResponse(LEASES)), LEASES);
 });
 
-test('[REG-23] results and responses decode to what was encoded', () => {
-  fc.assert(
+test('[REG-23] results and responses decode to what was encoded', async () => {
+  await fc.assert(
     fc.property(everyLog(40), (log) => {
       const rig = new Rig();
       for (const { header, command } of log) {
@@ -180,12 +180,12 @@ const DECODERS = [
   decodeResult,
 ];
 
-test('[REG-23] decoders throw no other error, whatever the bytes', () => {
+test('[REG-23] decoders throw no other error, whatever the bytes', async () => {
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 60 }),
     fc.uint8Array({ maxLength: 60 }).map((tail) => Uint8Array.from([3, ...tail])),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, (garbage) => {
       for (const decode of DECODERS) {
         try {
@@ -234,9 +234,9 @@ function isOfLaterRelease(garbage: Uint8Array): boolean {
   }
 }
 
-test('[REG-11] [REG-12] malformed commands and queries get the same error on all replicas', () => {
+test('[REG-11] [REG-12] all replicas reject malformed commands and queries alike', async () => {
   const mangled = fc.tuple(anyStep, fc.nat(), fc.nat({ max: 255 }));
-  fc.assert(
+  await fc.assert(
     fc.property(everyLog(20), fc.array(mangled, { maxLength: 20 }), (log, steps) => {
       const rigs = [lived(log), lived(log)];
       for (const [{ header, command }, at, byte] of steps) {

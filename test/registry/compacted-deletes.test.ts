@@ -9,9 +9,9 @@ import { rejected, Rig } from './rig.ts';
 
 const HOUR_MS = 3_600_000;
 
-test('[ETCD-762] the summary of deletes is bounded, and misses none', () => {
+test('[ETCD-762] the summary of deletes is bounded, and misses none', async () => {
   const deletes = new CompactedDeletes(0);
-  const random = fc.sample(fc.nat(1e6), { seed: 1, numRuns: 6_000 });
+  const random = await fc.sample(fc.nat(1e6), { seed: 1, numRuns: 6_000 });
   const keys = random.map((n) => `${n % 2 === 0 ? 'a' : 'z'}/${n}`.padEnd(n % 200, '.'));
   for (const [i, key] of keys.entries()) deletes.add(key, i + 1);
   assert.ok(deletes.spans.length < 2_048);

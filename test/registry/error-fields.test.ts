@@ -1,16 +1,13 @@
 /** Registry errors have fields from level 4 on, and the encoding of 0.3.0 below it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ByteWriter, fieldsOf } from '../../src/base/index.ts';
 import {
   encodeCommand,
   type RegistryCommand,
   type RegistryLimits,
   type RegistryError,
-  resultsIn,
-  resultsWithoutFields,
-  type SessionId,
 } from '../../src/registry/index.ts';
 import { decodeResult } from '../../src/registry/schema/index.ts';
 import { RELEASED } from './released-errors.ts';
@@ -32,10 +29,10 @@ function endsWithMessage(encoded: Uint8Array, { message }: RegistryError): boole
   return Buffer.from(new ByteWriter().byteString(message).finish()).equals(encoded.subarray(3));
 }
 
-test('[API-900] the fields of a rejection are those that its message yields below level 4', () => {
+test('[API-900] a rejection has the fields that its message yields below level 4', async () => {
   const small = { maxValueBytes: 3, maxKeyBytes: 3, maxTxnOps: 3, maxSessions: 5, maxWindow: 2 };
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(everyLog(60), fc.constantFrom({}, small), (log, limits) => {
       const rig = rigAt(4, limits);
       for (const { header, command, advanceMs } of log) {
@@ -80,19 +77,4 @@ test('[API-902] a rejection stored below level 4 stays without fields on all rep
   assert.deepEqual(replicas[0]!.snapshot(), replicas[1]!.snapshot());
   const retried = rig.restored(rig.snapshot()).do(put('k'), { ...header, sequence: 2 });
   assert.deepEqual(resultOf(retried, 'error').fields, { limit: 'maxValueBytes', limitValue: 3 });
-});
-
-test('[API-902] without their fields, the results of a batch are those of level 3', () => {
-  const [older, newer] = [3, 4].map((level) => {
-    const rig = rigAt(level, { maxValueBytes: 3 });
-    const session = rig.open();
-    const commands = [put('a', 'long'), put('b'), put('')].map((command, i) =>
-      encodeCommand({ session, sequence: i + 1, acknowledged: 0, node: 'a' }, command),
-    );
-    const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a' };
-    return new Uint8Array(rig.applyBytes(encodeCommand(header, { type: 'joined', commands })));
-  });
-  assert.equal(resultsIn(newer!).length, 3);
-  assert.notDeepEqual(newer, older);
-  assert.deepEqual(new Uint8Array(resultsWithoutFields(newer!)), older);
 });

@@ -192,13 +192,21 @@ const writeAndExpire: fc.Arbitrary<TxnOp[]> = fc
     return fc.constantFrom(ops, ops.toReversed());
   });
 
+const numberCompare: fc.Arbitrary<TxnCompare> = fc
+  .tuple(anyKeys, operator, fc.constantFrom(-12, -3, 0, 2.5, 7, 10))
+  .map(([range, how, operand]) => ({ ...range, operator: how, target: 'number', operand }));
+const sortedByNumber: fc.Arbitrary<TxnOp> = fc
+  .tuple(anyRange, selection)
+  .map(([range, select]) => ({ ...range, select: { ...select, sortBy: 'number' } }));
+
 /** The same with parts that only the newest level has. */
 const leaseTxn: fc.Arbitrary<TxnCommand> = fc
   .tuple(
-    fc.array(leaseCompare, { maxLength: 1 }),
+    fc.array(fc.oneof(leaseCompare, numberCompare), { maxLength: 1 }),
     fc.oneof(
       { weight: 2, arbitrary: fc.array(fc.oneof(leasePut, ttlOp), { minLength: 1, maxLength: 2 }) },
       { weight: 1, arbitrary: writeAndExpire },
+      { weight: 1, arbitrary: fc.tuple(sortedByNumber) },
     ),
     anyTxn(2),
   )

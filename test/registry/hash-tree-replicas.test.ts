@@ -46,9 +46,9 @@ function opened(rig: Rig): SessionId {
   return rig.open(defaultLimits.maxSessionTtlMs);
 }
 
-test('[TREE-13] updated trees equal scanned ones, on every replica', () => {
+test('[TREE-13] updated trees equal scanned ones, on every replica', async () => {
   const parts = fc.tuple(anyLog(PART), anyLog(PART), anyLog(PART));
-  fc.assert(
+  await fc.assert(
     fc.property(parts, fc.nat({ max: PART }), ([first, second, third], restoredAt) => {
       const [prompt, late, scanning] = [new Rig(LIMITS), new Rig(LIMITS), new Rig(LIMITS)];
       const rigs = [prompt, late, scanning];

@@ -244,3 +244,26 @@ test('[REG-21] a revision is returned with complete events, or not at all', () =
   const events = taken.flatMap((revision) => revision.events);
   assert.ok(events.every(({ type, previous }) => type === 'put' || previous !== undefined));
 });
+
+test('[REG-21] each past version of a busy key is found, while older ones are compacted', () => {
+  const rig = new Rig({ historyRevisions: 200 });
+  const texts: (string | undefined)[] = [];
+  const textAt = (revision: Revision) => {
+    const range = { start: 'k', end: 'k\0', limit: 1, keysOnly: false, revision };
+    const result = rig.ask({ type: 'range', ...range });
+    assert.ok(result.type === 'range');
+    return textOf(result.views[0]?.record);
+  };
+  for (let last = 1; last <= 3_000; last++) {
+    if (last % 7 === 0) {
+      rig.put('other', '');
+      texts[last] = texts[last - 1];
+    } else if (last % 10 === 0) rig.delete('k');
+    else rig.put('k', (texts[last] = `${last}`));
+    // Some pauses are longer than the history.
+    if (last % 1_000 < 500 || last % 25 !== 0) continue;
+    for (let revision = last - 150; revision <= last; revision++) {
+      assert.equal(textAt(revision as Revision), texts[revision], `${revision} of ${last}`);
+    }
+  }
+});

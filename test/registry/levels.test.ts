@@ -35,8 +35,8 @@ function compareReads(rig: Rig, model: Model): void {
   for (const name of ['a', 'b', 'job']) assert.deepEqual(rig.view(name), model.view(name));
 }
 
-test('[LEVEL-20] a log in which the level rises gets the results of the model', () => {
-  fc.assert(
+test('[LEVEL-20] a log in which the level rises gets the results of the model', async () => {
+  await fc.assert(
     fc.property(anyLog(MAX_STEPS), fc.nat({ max: MAX_STEPS }), (log, raisedAt) => {
       const rig = new Rig(LIMITS);
       const model = new Model(LIMITS);
@@ -60,9 +60,9 @@ test('[LEVEL-20] a log in which the level rises gets the results of the model', 
   );
 });
 
-test('[LEVEL-21] replicas agree byte for byte on a rising level, restored or not', () => {
+test('[LEVEL-21] replicas agree byte for byte on a rising level, restored or not', async () => {
   const place = fc.nat({ max: MAX_STEPS });
-  fc.assert(
+  await fc.assert(
     fc.property(everyLog(MAX_STEPS), place, place, (log, raisedAt, restoredAt) => {
       const rig = new Rig(LIMITS);
       const other = new Rig(LIMITS);

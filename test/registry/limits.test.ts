@@ -128,7 +128,7 @@ test('[REG-80] a command is checked against the limits that the log set last bef
   );
 });
 
-test('[REG-81] replicas agree while limits change, whatever their own options', () => {
+test('[REG-81] replicas agree while limits change, whatever their own options', async () => {
   const position = fc.nat({ max: 80 });
   const otherwise = { maxKeyBytes: 1, maxWindow: 1, historyRevisions: 1, maxTxnOps: 1 };
   const header: CommandHeader = { session: NOBODY, sequence: 0, acknowledged: 0, node: '' };
@@ -136,7 +136,7 @@ test('[REG-81] replicas agree while limits change, whatever their own options', 
     return { header, command: { type: 'setLimits', limits }, advanceMs: 0 };
   });
   const parts = fc.array(fc.tuple(everyLog(20), changes), { minLength: 2, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(parts, position, (some, restoredAt) => {
       const log = some.flatMap(([steps, change]) => [...steps, change]);
       const rig = new Configured();

@@ -420,8 +420,8 @@ for (const [name, terms] of [
   ['readers and writers', readWrite],
   ['permits', counted],
 ] as const) {
-  test(`[LOCK-32] ${name}: the order of joining alone decides which places hold the lock`, () => {
-    fc.assert(
+  test(`[LOCK-32] ${name}: the order of joining alone decides who holds the lock`, async () => {
+    await fc.assert(
       fc.property(stepsOf(terms), (steps) => {
         const queue = new Queue();
         for (const step of steps) {

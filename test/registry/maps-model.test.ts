@@ -156,8 +156,8 @@ const log = fc.array(fc.tuple(by, command), { maxLength: 60, size: 'max' });
 
 const RULES = '[MAP-1] [MAP-2] [MAP-3] [MAP-5] [MAP-6] [MAP-9]';
 
-test(`${RULES} maps behave like plain objects, and the same on every replica`, () => {
-  fc.assert(
+test(`${RULES} maps behave like plain objects, and the same on every replica`, async () => {
+  await fc.assert(
     fc.property(log, fc.nat({ max: 60 }), (steps, cutAt) => {
       const rig = new Rig({ maxMapEntries: MAX_ENTRIES });
       const model = new Model();

@@ -59,8 +59,8 @@ function compareReads(rig: Rig, model: Model): void {
 const KEYS = '[REG-1] [REG-2] [REG-4] [REG-5] [REG-8] [LOCK-2] [SESS-5]';
 const TRANSACTIONS = '[REG-50] [REG-51] [REG-52] [REG-55]';
 
-test(`${KEYS} ${TRANSACTIONS} a log gets the model's results`, () => {
-  fc.assert(
+test(`${KEYS} ${TRANSACTIONS} a log gets the model's results`, async () => {
+  await fc.assert(
     fc.property(anyLog(MAX_STEPS), anyLimits, (log, limits) => {
       const rig = new Rig(limits);
       const model = new Model(limits);
@@ -83,8 +83,8 @@ function play(copy: Map<string, KeyRecord>, { type, record, previous }: KeyEvent
   else copy.delete(record.key);
 }
 
-test('[WATCH-1] [WATCH-2] [WATCH-4] a copy that follows the events equals the registry', () => {
-  fc.assert(
+test('[WATCH-1] [WATCH-2] [WATCH-4] a copy made from the events equals the registry', async () => {
+  await fc.assert(
     fc.property(anyLog(MAX_STEPS), (log) => {
       const rig = new Rig({ ...LIMITS, historyRevisions: 1000, historyMs: 1e6 });
       const model = new Model({ ...LIMITS, historyRevisions: 1000, historyMs: 1e6 });
@@ -108,8 +108,8 @@ test('[WATCH-1] [WATCH-2] [WATCH-4] a copy that follows the events equals the re
   );
 });
 
-test('[WATCH-1] [WATCH-4] [TABLE-16] so does a copy of tables, at each revision', () => {
-  fc.assert(
+test('[WATCH-1] [WATCH-4] [TABLE-16] so does a copy of tables, at each revision', async () => {
+  await fc.assert(
     fc.property(everyLog(MAX_STEPS), (log) => {
       const rig = new Rig({ ...LIMITS, historyRevisions: 1000, historyMs: 1e6 });
       const copy = new Map<string, KeyRecord>();
@@ -139,8 +139,8 @@ function plain(record: KeyRecord): KeyRecord {
   return { key, value, createRevision, modRevision, version, session, expiresAt, node, time };
 }
 
-test('[REG-15] replicas with the same log give the same results and the same snapshots', () => {
-  fc.assert(
+test('[REG-15] replicas with the same log give the same results and snapshots', async () => {
+  await fc.assert(
     fc.property(everyLog(MAX_STEPS), (log) => {
       const rigs = [new Rig(LIMITS), new Rig(LIMITS), new Rig(LIMITS)];
       for (const [at, { header, command, advanceMs }] of log.entries()) {
@@ -163,9 +163,9 @@ test('[REG-15] replicas with the same log give the same results and the same sna
   );
 });
 
-test('[REG-17] a snapshot and the log after it give the same bytes as the full log', () => {
+test('[REG-17] a snapshot and the log after it give the same bytes as the full log', async () => {
   const place = fc.nat({ max: MAX_STEPS });
-  fc.assert(
+  await fc.assert(
     fc.property(everyLog(MAX_STEPS), place, place, (log, first, second) => {
       const rig = new Rig(LIMITS);
       const copies: Rig[] = [];
@@ -183,8 +183,8 @@ test('[REG-17] a snapshot and the log after it give the same bytes as the full l
   );
 });
 
-test('[REG-16] a snapshot shows the state at its cut, whatever is applied while it is read', () => {
-  fc.assert(
+test('[REG-16] a snapshot shows the state at its cut, whatever is applied meanwhile', async () => {
+  await fc.assert(
     fc.property(everyLog(60), everyLog(MAX_STEPS), (before, after) => {
       const rig = new Rig(LIMITS);
       for (const step of before) act(rig, step);

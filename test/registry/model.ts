@@ -75,11 +75,12 @@ function derivedOf(session: number): LeaseId {
 /** Whether only the newest level has the command, or a part of it. */
 function needsLeases(command: RegistryCommand): boolean {
   if (command.type !== 'txn') return command.type === 'openLease' || 'keepTtl' in command;
-  if (command.compares.some(({ target }) => target === 'lease')) return true;
+  if (command.compares.some(({ target }) => target === 'lease' || target === 'number')) return true;
   return [...command.success, ...command.failure].some(
     (op) =>
       op.type === 'leasePut' ||
       op.type === 'expire' ||
+      (op.type === 'range' && op.select?.sortBy === 'number') ||
       (op.type === 'increment' && 'ttlMs' in op) ||
       'keepTtl' in op ||
       (op.type === 'txn' && needsLeases(op)),

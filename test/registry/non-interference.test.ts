@@ -168,12 +168,14 @@ function run(steps: readonly Step[]): void {
   }
 }
 
-test('[SM-155] no response to a user depends on what the user may not see', () => {
-  fc.assert(fc.property(fc.array(step, { minLength: 5, maxLength: 20 }), run), { numRuns: RUNS });
+test('[SM-155] no response to a user depends on what the user may not see', async () => {
+  await fc.assert(fc.property(fc.array(step, { minLength: 5, maxLength: 20 }), run), {
+    numRuns: RUNS,
+  });
 });
 
-test('[SM-155] every query that can be decoded has a generator', () => {
-  const encoded = fc.sample(everyQuery, { seed: 1, numRuns: 20 }).flat().map(encodeQuery);
+test('[SM-155] every query that can be decoded has a generator', async () => {
+  const encoded = (await fc.sample(everyQuery, { seed: 1, numRuns: 20 })).flat().map(encodeQuery);
   const exists = (tag: number): boolean => {
     try {
       return Boolean(decodeQuery(Uint8Array.of(encoded[0]![0]!, tag)));

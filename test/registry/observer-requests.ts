@@ -117,6 +117,7 @@ export const QUERY_GENERATORS: Generators = {
   changes: withRange(fc.record({ before: revision, after: fc.constant(ANY), limit: small })),
   rights: fc.record({ all: fc.boolean() }),
   authors: fc.record({ revisions: fc.array(revision, { maxLength: 2 }) }),
+  grants: fc.record({ holders: fc.array(fc.record({ name, session, token }), { maxLength: 2 }) }),
   owners: fc.record({ sessions: fc.array(session), revisions: fc.array(revision) }),
   treeHash: fc.constant({ path: [] }),
   treeBucket: fc.constant({ path: [], level: 0, bucket: 0, after: undefined }),

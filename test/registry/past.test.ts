@@ -63,8 +63,8 @@ function sessionsNow(rig: Rig): number[] {
   return responseOf(result, 'sessions').sessions.map(({ id }) => id);
 }
 
-test('[PAST-1] [PAST-2] locks, queues and sessions at a revision are those it had', () => {
-  fc.assert(
+test('[PAST-1] [PAST-2] locks, queues and sessions at a revision are those it had', async () => {
+  await fc.assert(
     fc.property(anyLog(50), fc.nat({ max: 50 }), (log, raiseAfter) => {
       const rig = new Rig();
       const seen = new Map<number, { locks: object[]; job: object[]; sessions: number[] }>();

@@ -322,6 +322,12 @@ export const QUERIES: Table<RegistryQuery> = {
   pastQueue: [
     [{ type: 'pastQueue', name: 'a', revision, after: 0, limit: 0 }, 'read key a or lock key a'],
   ],
+  grants: [
+    [
+      { type: 'grants', holders: [{ name: 'a', session: SESSION, token }] },
+      'read key a or lock key a',
+    ],
+  ],
   pastSessions: [[{ type: 'pastSessions', revision, after: 0, limit: 0 }, 'sessions']],
   timeline: [[{ type: 'timeline', time: undefined }]],
   changes: [

@@ -196,8 +196,8 @@ function checkStep(state: RegistryState, step: Step, index: number): void {
   for (const key of shownIn(command, result)) assert.ok(required.reads(key), `showed ${what(key)}`);
 }
 
-test('[SM-142] no command changes or returns more than its rights cover', () => {
-  fc.assert(
+test('[SM-142] no command changes or returns more than its rights cover', async () => {
+  await fc.assert(
     fc.property(everyLog(60), (log) => {
       const state = new RegistryState(defaultLimits);
       raiseLevel(state, NEWEST_LEVEL);

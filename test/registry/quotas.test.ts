@@ -78,11 +78,11 @@ function isTooMuch(rig: RightsRig, command: RegistryCommand, session: SessionId)
   return isWorse(copy, before);
 }
 
-test('[SM-133] [SM-134] [SM-135] random commands keep to the quotas, which count all keys', () => {
+test('[SM-133] [SM-134] [SM-135] random commands keep to quotas that count all keys', async () => {
   const quotas = anyRightsCommand.filter(({ type }) => type === 'putQuota');
   const changes = fc.array(quotas, { minLength: 1, maxLength: 8 });
   let rejections = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(anyLog(60), changes, (log, some) => {
       let rig = new RightsRig();
       for (const [at, { header, command, advanceMs }] of log.entries()) {

@@ -61,7 +61,8 @@ const shown = (records: readonly KeyRecord[]): string[] =>
 /** What a query has to return, given all records in key order. */
 function expected(all: readonly KeyRecord[], { start, end, select }: RangeQuery): KeyRecord[] {
   const { sortBy, descending, minModRevision, minCreateRevision, maxCreateRevision } = select!;
-  const field = (one: KeyRecord) => (sortBy === 'value' ? textOf(one)! : one[sortBy]);
+  const field = (one: KeyRecord) =>
+    sortBy === 'value' || sortBy === 'number' ? textOf(one)! : one[sortBy];
   const sign = descending ? -1 : 1;
   return all
     .filter(({ key }) => key >= start && key < end!)
@@ -92,7 +93,7 @@ function write(rig: Rig, [key, kind]: readonly [string, string]): void {
   rig.time += 1;
 }
 
-test('[REG-125] a range is as of its first step, whatever is written or compacted later', () => {
+test('[REG-125] a range is as of its first step, despite writes and compactions', async () => {
   const queries = fc.array(anyQuery, { minLength: 8, maxLength: 8 });
   const property = fc.property(anyWrites, anyWrites, queries, (before, later, all) => {
     const rig = filled(KEYS, (i) => `${i % 17}`);
@@ -109,10 +110,10 @@ test('[REG-125] a range is as of its first step, whatever is written or compacte
       assert.equal(responseOf(found, 'range').more, wanted.length > limit);
     }
   });
-  fc.assert(property, { numRuns: 15 });
+  await fc.assert(property, { numRuns: 15 });
 });
 
-test('[REG-126] the count of what a listing has left is that of a scan, beside writes', () => {
+test('[REG-126] a listing counts what it has left as a scan does, beside writes', async () => {
   const property = fc.property(anyWrites, anyWrites, fc.boolean(), (before, later, descending) => {
     const rig = filled(KEYS);
     for (const one of before) write(rig, one);
@@ -125,7 +126,7 @@ test('[REG-126] the count of what a listing has left is that of a scan, beside w
       for (const one of later.slice(at / 10, at / 10 + 12)) write(rig, one);
     }
   });
-  fc.assert(property, { numRuns: 8 });
+  await fc.assert(property, { numRuns: 8 });
 });
 
 const MANY = 80 * ITEMS_PER_STEP;

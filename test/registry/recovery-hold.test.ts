@@ -20,8 +20,8 @@ function cluster(level = NEWEST_LEVEL): Rig {
   return rig;
 }
 
-function recovered(rig: Rig, goneMs = 0, isFinal = false): Rig {
-  rig.machine.beginHold(goneMs, 0, isFinal);
+function recovered(rig: Rig, isFinal = false): Rig {
+  rig.machine.beginHold(0, isFinal);
   const image = new SnapshotImage();
   image.push(rig.snapshot());
   image.finish();
@@ -113,20 +113,8 @@ function assertTakenFor(rig: Rig, name: string, ms: number): void {
   resultOf(take(), 'lock');
 }
 
-void test('[AUTO-26] the silence counts towards the TTL of a held lock', () => {
-  const rig = recovered(holding({ usual: 15_000, slow: HOUR_MS }), 20_000);
-  assert.equal(rejectionOf(rig), undefined);
-  resultOf(rig.lock('usual', rig.open(), false, EXCLUSIVE), 'lock');
-  assertTakenFor(rig, 'slow', HOUR_MS - 20_000);
-});
-
-void test('[AUTO-26] the silence counts once towards a TTL and its lock-delay', () => {
-  const old = holding({ delayed: 15_000 }, { ...EXCLUSIVE, delayMs: 10_000 });
-  assertTakenFor(recovered(old, 20_000), 'delayed', 5_000);
-});
-
 void test('[AUTO-7] after a final backup, only the held locks wait, for their whole TTL', () => {
-  const rig = recovered(holding({ usual: 15_000 }), 0, true);
+  const rig = recovered(holding({ usual: 15_000 }), true);
   assert.equal(rejectionOf(rig), undefined);
   assertTakenFor(rig, 'usual', 15_000);
 });
@@ -204,7 +192,7 @@ test('[SERVICE-32] the hold begins after the downtime, whatever the clock shows'
   for (const downMs of [3_600_000, -3_600_000]) {
     const rig = after(cluster(), 1_000);
     rig.machine.dates.note({ from: 0, origin });
-    const { time, holdMs } = rig.machine.beginHold(0, origin + rig.time + downMs);
+    const { time, holdMs } = rig.machine.beginHold(origin + rig.time + downMs);
     assert.equal(time, rig.time + Math.max(0, downMs));
     assert.equal(rig.machine.hasOverdueAt(time + holdMs - 1), false);
     assert.equal(rig.machine.hasOverdueAt(time + holdMs), true);

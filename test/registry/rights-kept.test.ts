@@ -24,10 +24,10 @@ function seedOf(rig: RightsRig): Buffer {
   return Buffer.concat([...image.seed(rig.index, 1000).chunks()]);
 }
 
-test('[SM-129] after any commands a restored replica has the same rights', () => {
+test('[SM-129] after any commands a restored replica has the same rights', async () => {
   const changes = fc.array(anyRightsCommand, { maxLength: 25 });
   const login = fc.integer({ min: 0, max: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(changes, everyLog(15), changes, login, (before, log, after, asking) => {
       const rig = new RightsRig();
       for (const command of before) rig.do(command);

@@ -47,8 +47,8 @@ function isAllowed(grants: readonly Grant[], kind: NameKind, verb: Verb, name: s
   );
 }
 
-test('[REG-11] commands that change rights are read as they were written', () => {
-  fc.assert(
+test('[REG-11] commands that change rights are read as they were written', async () => {
+  await fc.assert(
     fc.property(anyRightsCommand, (command) => {
       const sent = structuredClone(command);
       assert.deepEqual(decodeCommand(encodeCommand(HEADER, sent)).command, sent);
@@ -56,7 +56,7 @@ test('[REG-11] commands that change rights are read as they were written', () =>
   );
 });
 
-test('[SM-120] a range is allowed if the grants of all roles together have each name in it', () => {
+test('[SM-120] a range is allowed if the grants of all roles together cover it', async () => {
   const permission = fc.record({
     kind: fc.constantFrom<NameKind>('keys', 'maps'),
     verb: fc.constantFrom<Verb>('read', 'write', 'lock'),
@@ -74,7 +74,7 @@ test('[SM-120] a range is allowed if the grants of all roles together have each 
   idOf(rig.guests(guest));
   const login = rig.userIn('user', first, second);
   const some = fc.array(valid, { maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(some, some, some, fc.array(permission), (one, two, all, required) => {
       idOf(rig.putRole({ id: first, name: 'one', grants: one }));
       idOf(rig.putRole({ id: second, name: 'two', grants: two }));

@@ -96,9 +96,9 @@ test('[BACKUP-4] keys still expire at the time they had in the backup', () => {
   assert.equal(copy.get('soon'), undefined);
 });
 
-test('[BACKUP-4] the seed of any state is that state once all its sessions have expired', () => {
+test('[BACKUP-4] the seed of any state is that state after its sessions expire', async () => {
   const runs = { numRuns: Number(process.env['REGISTRY_RUNS'] ?? 60) };
-  fc.assert(
+  await fc.assert(
     fc.property(everyLog(60), (log) => {
       const rig = new Rig();
       for (const { header, command, advanceMs } of log) {

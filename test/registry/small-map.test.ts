@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SmallMap } from '../../src/registry/store/small-map.ts';
 
 const key = fc.integer({ min: 1, max: 5 });
@@ -10,8 +10,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('clear' as const) }) },
 );
 
-test('a small map agrees with a Map, also in its order', () => {
-  fc.assert(
+test('a small map agrees with a Map, also in its order', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const small = new SmallMap<number, number>();
       const model = new Map<number, number>();

@@ -91,14 +91,14 @@ test('[REG-72] chunks without counted items are skipped', () => {
   );
 });
 
-test('[REG-25] the ordered index agrees with a sorted array on random inserts and removals', () => {
+test('[REG-25] the ordered index agrees with a sorted array under random changes', async () => {
   interface Item {
     readonly key: string;
     counts: boolean;
   }
   const position = fc.integer({ min: 0, max: 900 });
   const change = fc.tuple(fc.constantFrom('insert', 'remove', 'recount'), position);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 3000, size: 'max' }), position, (changes, from) => {
       const index = new OrderedIndex<Item>(({ counts }) => counts);
       const model = new Map<string, Item>();
@@ -142,9 +142,9 @@ test('[REG-25] the ordered index agrees with a sorted array on random inserts an
   );
 });
 
-test('[REG-6] the expiry queue gives keys by time, then key, however they were moved', () => {
+test('[REG-6] the expiry queue gives keys by time, then key, however they were moved', async () => {
   const change = fc.tuple(fc.nat({ max: 60 }), fc.option(fc.nat({ max: 20 }), { nil: undefined }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 300, size: 'max' }), (changes) => {
       const queue = new ExpiryQueue();
       const entries = new Map<string, KeyEntry>();
@@ -207,10 +207,10 @@ test('[REG-25] the key table is a plain map, however keys come and go', () => {
   agree();
 });
 
-test('[SESS-6] [SESS-7] a window agrees with a map of results that are not acknowledged', () => {
+test('[SESS-6] [SESS-7] a window agrees with a map of unacknowledged results', async () => {
   const limits = { ...defaultLimits, maxWindow: 20 };
   const call = fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat({ max: 12 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(call, { maxLength: 150, size: 'max' }), (calls) => {
       let window = new DedupWindow();
       const results = new Map<number, RegistryResult>();

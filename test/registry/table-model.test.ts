@@ -135,8 +135,8 @@ function compare(rig: TableRig, model: TableModel): void {
 
 const RULES = '[TABLE-1] [TABLE-2] [TABLE-6] [TABLE-7] [TABLE-15]';
 
-test(`${RULES} tables under random commands equal a naive model`, () => {
-  fc.assert(
+test(`${RULES} tables under random commands equal a naive model`, async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyMove, { maxLength: MAX_STEPS, size: 'max' }),
       fc.nat({ max: MAX_STEPS }),

@@ -154,6 +154,14 @@ export class TxnModel {
         return stands(Number(difference), { ...compare, target: 'version', operand: 0 });
       });
     }
+    if (compare.target === 'number') {
+      const inOrder = found.toSorted((a, b) => (a.key < b.key ? -1 : 1));
+      const holds = (record: KeyRecord): boolean => {
+        insist(numberIn(record) !== Infinity, 'invalid-argument');
+        return stands(numberIn(record), compare);
+      };
+      return found.length > 0 && inOrder.every(holds);
+    }
     if (found.length === 0) return compare.target !== 'value' && stands(0, compare);
     return found.every((record) =>
       stands(
@@ -262,6 +270,17 @@ export class TxnModel {
   }
 }
 
+/** Infinity for a value that is no whole number. */
+function numberIn({ value }: KeyRecord): number {
+  const text = Buffer.from(value).toString('latin1');
+  return /^-?\d+$/.test(text) ? Number(text) : Infinity;
+}
+
+function decimalIn({ value }: KeyRecord): number {
+  const text = Buffer.from(value).toString('latin1');
+  return /^-?\d+(\.\d+)?([eE][+-]?\d+)?$/.test(text) ? Number(text) : Infinity;
+}
+
 function isIn(at: number, min: number, max: number): boolean {
   return at >= min && (max === 0 || at <= max);
 }
@@ -276,6 +295,10 @@ export function select(query: RangeQuery, records: readonly KeyRecord[]): KeyRec
   const { sortBy, descending } = how;
   const order = (a: KeyRecord, b: KeyRecord): number => {
     if (sortBy === 'value') return Buffer.compare(a.value, b.value);
+    if (sortBy === 'number') {
+      const isText = decimalIn(a) === Infinity && decimalIn(b) === Infinity;
+      return isText ? Buffer.compare(a.value, b.value) : decimalIn(a) - decimalIn(b);
+    }
     if (sortBy === 'key') return a.key < b.key ? -1 : 1;
     return a[sortBy] - b[sortBy];
   };

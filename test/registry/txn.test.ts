@@ -331,8 +331,8 @@ test('[REG-62] transactions nested deeper than any limit are rejected without re
   assert.match(rejected(decodeResult(result), 'invalid-command'), /nested deeper than 32/);
 });
 
-test('[REG-63] a range is selected, sorted, then cut, as a plain list would be', () => {
-  fc.assert(
+test('[REG-63] a range is selected, sorted, then cut, as a plain list would be', async () => {
+  await fc.assert(
     fc.property(anyLog(40), fc.array(anyRange, { minLength: 5, maxLength: 5 }), (log, queries) => {
       const rig = new Rig();
       for (const { header, command } of log) rig.do(command, header);

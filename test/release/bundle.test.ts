@@ -1,10 +1,12 @@
 /** What a program loads from the bundle. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
 import { MODULE_MARK } from '../../jepsen-lite/mutants/bundled-modules.ts';
 import { WITH_BUNDLE } from '../support/bundle.ts';
+import { runInit } from '../support/init.ts';
 import { freePorts } from '../support/ports.ts';
 
 /** Returns the texts of an entry, and of all files that it imports statically. */
@@ -55,7 +57,7 @@ test('both threads of a service load nodes, backups and gateways on demand', WIT
   const programSide = readdirSync('dist/bundle')
     .filter((name) => name.endsWith('.js'))
     .find((name) =>
-      hasModule(readFileSync(`dist/bundle/${name}`, 'utf8'), 'embed/service/thread-backend'),
+      hasModule(readFileSync(`dist/bundle/${name}`, 'utf8'), 'embed/thread/service-worker'),
     )!;
   const parts = ['raft/raft', 'backups/saver', 'gateways/http/server'];
   assert.deepEqual(loadedAmong(parts, programSide), []);
@@ -69,10 +71,14 @@ test('a replica loads the modules of Node.js when it uses them', WITH_BUNDLE, as
     const isLoaded = (name) => process.moduleLoadList.includes('NativeModule ' + name);
     const { Holdfast } = await import('holdfast');
     const imported = names.filter(isLoaded);
-    await Holdfast.service('a', { discover: ['${listen}'], listen: '${listen}', log() {} }).start();
+    const place = { discover: ['${listen}'], listen: '${listen}', voters: 1, mayLoseData: true };
+    await Holdfast.service('a', { ...place, log() {} }).start();
     console.log(JSON.stringify({ imported, started: names.filter(isLoaded) }));
     process.exit();`;
-  const options = { input: program, encoding: 'utf8', timeout: 60_000 } as const;
-  const output = execFileSync(process.execPath, ['--input-type=module'], options);
-  assert.deepEqual(JSON.parse(output), { imported: [], started: ['crypto', 'v8'] });
+  const running = promisify(execFile)(process.execPath, ['--input-type=module'], {
+    timeout: 60_000,
+  });
+  running.child.stdin!.end(program);
+  const [{ stdout }] = await Promise.all([running, runInit({ discover: listen, cluster: 'a' })]);
+  assert.deepEqual(JSON.parse(stdout), { imported: [], started: ['crypto', 'v8'] });
 });

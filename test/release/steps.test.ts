@@ -16,7 +16,7 @@ const scripts = {
   bench: `${BUILD} && echo > flags`,
 };
 
-test('a release compares its speed on Node.js 24, and packs the bundle afterwards', async (t) => {
+test('a release compares its speed, and packs the bundle afterwards', async (t) => {
   const [checkout, project] = [process.cwd(), mkdtempSync(join(tmpdir(), 'holdfast-steps-'))];
   process.chdir(project);
   t.after(() => {
@@ -32,5 +32,5 @@ test('a release compares its speed on Node.js 24, and packs the bundle afterward
   for (const step of stepsOf('9.0.0', true).slice(0, -1)) await step.run();
   const packed = execFileSync('tar', ['-tzf', 'dist/holdfast-9.0.0.tgz'], { encoding: 'utf8' });
   assert.match(packed, /^package\/dist\/bundle\/main\.js$/m);
-  assert.match(readFileSync('flags', 'utf8'), /--compare release --node 24 /);
+  assert.match(readFileSync('flags', 'utf8'), /--compare release --json /);
 });

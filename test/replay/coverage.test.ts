@@ -54,6 +54,7 @@ const OPERANDS: Readonly<Record<TxnCompare['target'], TxnCompare['operand']>> = 
   session: 0,
   lease: NO_LEASE,
   value: toBytes(''),
+  number: 0,
 };
 const OPERATORS: Readonly<Record<CompareOperator, true>> = {
   equal: true,

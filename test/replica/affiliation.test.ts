@@ -5,25 +5,26 @@ import { Affiliation, type AffiliationParts } from '../../src/replica/affiliatio
 
 const OWN = 'aaaaaaaaaaaaaaaa-00';
 const RECOVERED = `bbbbbbbbbbbbbbbb-0000000000000000-z.${OWN.slice(0, 12)}-00`;
+const RESTORED = `bbbbbbbbbbbbbbbb-cccccccccccccccc-z.${OWN.slice(0, 12)}-00`;
 
-/** Returns what a member does when it meets the recovered cluster. */
-function reaction(leader: string | undefined, isEphemeral: boolean): string[] {
+/** Returns what a member does when it meets another cluster. */
+function reaction(clusterId: string): string[] {
   const done: string[] = [];
   const parts = {
-    settings: { id: 'a', storedClusterId: OWN, isEphemeral, createUntil: Infinity },
+    settings: { id: 'a', storedClusterId: OWN },
     environment: { now: () => 0, newId: () => 'start', log: () => undefined },
-    slot: { status: () => ({ leader }), discard: () => done.push('empties its store') },
+    slot: { status: () => ({}), discard: () => done.push('empties its store') },
     search: { listsResponder: () => true },
     notices: { foundOtherCluster: () => done.push('reports two clusters') },
+    superseded: () => done.push('ends'),
   };
-  const survivor = { id: 's', address: 's:1', hasCluster: true, known: [], listsSender: true };
-  new Affiliation(parts as unknown as AffiliationParts).meet({ ...survivor, clusterId: RECOVERED });
+  const other = { id: 's', address: 's:1', hasCluster: true, known: [], listsSender: true };
+  new Affiliation(parts as unknown as AffiliationParts).meet({ ...other, clusterId });
   return done;
 }
 
-test('[REPLICA-123] a cluster that serves keeps its data beside a mistaken recovery', () => {
-  assert.deepEqual(reaction('a', true), ['reports two clusters']);
-  assert.deepEqual(reaction(undefined, true), ['empties its store']);
-  // Only an operator can have recovered persistent stores.
-  assert.deepEqual(reaction('a', false), ['empties its store']);
+test("[DURABLE-3] a member gives up its data only for a person's recovery", () => {
+  assert.deepEqual(reaction(RECOVERED), ['empties its store']);
+  assert.deepEqual(reaction(RESTORED), ['ends']);
+  assert.deepEqual(reaction('bbbbbbbbbbbbbbbb-00'), ['reports two clusters']);
 });

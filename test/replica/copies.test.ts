@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReplicaSummary } from '../../src/base/index.ts';
 import type { Environment } from '../../src/node/index.ts';
-import { hasEnoughCopies, lackOfCopies } from '../../src/replica/copies.ts';
+import { hasEnoughCopies, lackOfCopies, lackOfVoters } from '../../src/replica/copies.ts';
 import { Notices } from '../../src/replica/notices.ts';
 
 function replicas(...states: readonly (ReplicaSummary['state'] | 'spare')[]): ReplicaSummary[] {
@@ -37,10 +37,22 @@ test('[BUSY-5] the leader warns after a whole minute with too few copies', () =>
     now: () => 1_000 * seconds,
     log: () => void warnedAt.push(seconds),
   };
-  const notices = new Notices(environment as Environment);
+  const notices = new Notices(environment as Environment, { address: 'a:1', clusterName: 'shop' });
   for (; seconds < 300; seconds++) {
     const leads = seconds < 100 || seconds >= 120;
     if (leads) notices.copies(seconds === 50 ? '' : 'too few');
   }
   assert.deepEqual(warnedAt, [180]);
+});
+
+const waitOf = (wantedVoters: number, ...roles: ReplicaSummary['role'][]) => {
+  const members = roles.map((role) => ({ ...replicas('up')[0]!, role }));
+  return lackOfVoters({ removedAt: 0, waitsFor: '', lacks: '', wantedVoters, members })?.type;
+};
+
+test('[DURABLE-6] more replicas are advised only while a sole voter lacks them', () => {
+  assert.equal(waitOf(3, 'voter', 'standby'), 'needs-voters');
+  assert.equal(waitOf(3, 'voter', 'standby', 'standby'), undefined);
+  assert.equal(waitOf(3, 'voter', 'voter'), undefined);
+  assert.equal(waitOf(1, 'voter'), undefined);
 });

@@ -21,7 +21,7 @@ test('[NODE-83] a replica sends a quarter of its offers while its node is idle',
     },
   };
   const versions = { release: '', newestLevel: 4, holdsLevel: false, machines: [] };
-  const own = { id: 'a', address: 'a:1', zone: '', voters: 3, createUntil: 0 };
+  const own = { id: 'a', address: 'a:1', zone: '', voters: 3, clusterName: 'shop' };
   const replica = new Replica(
     { ...own, storedClusterId: 'c', versions },
     {

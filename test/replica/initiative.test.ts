@@ -1,87 +1,66 @@
-/** When a survivor goes on alone. */
+/** When a replica without a cluster and without backups bootstraps one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Initiative, type InitiativeParts } from '../../src/replica/initiative.ts';
 import type { OfferResponse } from '../../src/transport/index.ts';
 
-const CLUSTER = 'aaaaaaaaaaaaaaaa-00';
-
-/** Returns what `a`, one of two voters, does in 3 s. From `overtakenAtMs` on, `s` has more log. */
-function actions(overtakenAtMs: number): string[] {
-  const done: string[] = [];
-  let nowMs = 0;
-  const voters = ['a', 'b'].map((id) => ({ id, address: `${id}:1`, storeId: id }));
-  const responseOf = (id: string, lastTerm: number): OfferResponse => ({
-    id,
-    address: `${id}:1`,
-    startId: id,
-    known: [],
-    hasCluster: true,
-    clusterId: CLUSTER,
-    stance: 'manual',
-    node: {
-      isLeader: false,
-      voters: 2,
-      lastTerm,
-      lastIndex: 9,
-      storeId: id,
-      electorates: [voters],
-    },
-  });
-  const standby = (): OfferResponse => responseOf('s', nowMs >= overtakenAtMs ? 2 : 1);
-  const membership = { voters: ['a', 'b'], outgoing: [], members: { a: { storeId: 'a' } } };
-  const parts = {
-    settings: { id: 'a', address: 'a:1', isEphemeral: true },
-    environment: { now: () => nowMs, log: () => undefined },
-    slot: {
-      status: () => ({ membership, storeId: 'a', term: 1 }),
-    },
-    search: {
-      listing: { discovered: ['a:1', 's:1'], isGone: () => false },
-      listsCluster: () => true,
-      neighbors: {
-        all: () => [{ address: 's:1', result: standby(), resultAtMs: nowMs }],
-        responses: () => [standby()],
-      },
-    },
-    cluster: {
-      hasCluster: true,
-      hasData: true,
-      mayRecover: false,
-      continueAlone: () => done.push('soleVoter'),
-    },
-  };
-  const initiative = new Initiative(parts as unknown as InitiativeParts);
-  for (; nowMs <= 3_000; nowMs += 500) {
-    initiative.recoverIfDue({ ...responseOf('a', 1), ...initiative.intent() }, true);
-  }
-  return done;
-}
-
-test('[REPLICA-77] a survivor that learns late that it lacks writes does not go on', () => {
-  assert.deepEqual(actions(Infinity), ['soleVoter']);
-  assert.deepEqual(actions(3_000), []);
-});
-
-/** Returns when a lone spare recovers, from the loss of its leader. */
-const recoversAtMs = (vacantAfterMs: number): number => {
-  let [nowMs, recoveries] = [0, 0];
-  const listing = { discovered: ['p:1'], isGone: () => true };
-  const initiative = new Initiative({
-    settings: { id: 'p', address: 'p:1', isEphemeral: true, vacantAfterMs },
-    environment: { now: () => nowMs },
-    slot: { status: () => undefined },
-    search: { listing, neighbors: { all: () => [], responses: () => [] } },
-    cluster: { hasCluster: true, hasData: false, mayRecover: true, recover: () => recoveries++ },
-  } as unknown as InitiativeParts);
-  const own = { id: 'p', address: 'p:1', startId: 'p', known: [], clusterId: CLUSTER };
-  for (; ; nowMs += 1_000) {
-    initiative.tick(nowMs <= 100_000);
-    if (nowMs > 100_000) initiative.recoverIfDue({ ...own, hasCluster: true }, true);
-    if (recoveries > 0 || nowMs > 900_000) return nowMs - 100_000;
-  }
+const empty = (id: string): OfferResponse => {
+  return { id, address: `${id}:1`, hasCluster: false, clusterId: '', known: [] };
 };
 
-test('[REPLICA-123] a spare waits for as long as members may restart on their disks', () => {
-  assert.deepEqual([10_000, 75_000, 360_000].map(recoversAtMs), [10_000, 75_000, 75_000]);
+/** The replica `a`, whose discovery lists it and `b`. */
+function replica() {
+  const state = { nowMs: 0, bootstraps: 0 };
+  const other = { address: 'b:1', result: empty('b'), resultAtMs: 0 };
+  const listing = { discovered: ['a:1', 'b:1'], hasTried: true };
+  const initiative = new Initiative({
+    settings: { id: 'a', address: 'a:1' },
+    environment: { now: () => state.nowMs },
+    slot: { start: () => state.bootstraps++ },
+    search: { listing, listsCluster: () => true, neighbors: { all: () => [other] } },
+  } as unknown as InitiativeParts);
+  /** Returns the wait at that time. With `response`, `b` has just responded. */
+  const at = (nowMs: number, response?: Partial<OfferResponse>): string => {
+    state.nowMs = nowMs;
+    if (response)
+      Object.assign(other, { result: { ...empty('b'), ...response }, resultAtMs: nowMs });
+    return initiative.bootstrapIfDue(empty('a'), false).type;
+  };
+  return { initiative, state, listing, at };
+}
+
+test('[DURABLE-2] without `init`, no time is long enough', () => {
+  const { state, at } = replica();
+  const waits = [0, 2_999, 3_000, 86_400_000].map((ms) => at(ms, {}));
+  assert.deepEqual(waits, ['searching', 'searching', 'needs-init', 'needs-init']);
+  assert.equal(state.bootstraps, 0);
+});
+
+test('[DURABLE-2] with `init`, it bootstraps once the others have responded anew', () => {
+  const { initiative, state, at } = replica();
+  at(4_000, {});
+  at(4_100);
+  initiative.permit();
+  assert.equal(at(4_200), 'needs-init');
+  initiative.permit();
+  assert.deepEqual([at(4_300, {}), state.bootstraps], ['bootstrapping', 1]);
+});
+
+test('[DURABLE-2] a cluster, a rival or a discovery without a first result holds `init` up', () => {
+  const { initiative, state, listing, at } = replica();
+  initiative.permit();
+  assert.equal(at(100, { hasCluster: true, clusterId: 'c' }), 'cluster-exists');
+  at(200, { mayCreate: true });
+  listing.hasTried = false;
+  at(300, {});
+  assert.equal(state.bootstraps, 0);
+});
+
+test('[DURABLE-2] the permission lapses once `init` has ended', () => {
+  const { initiative, state, at } = replica();
+  initiative.permit();
+  at(2_999, { mayCreate: true });
+  assert.equal(initiative.isPermitted, true);
+  at(3_000, {});
+  assert.deepEqual([initiative.isPermitted, state.bootstraps], [false, 0]);
 });

@@ -23,7 +23,7 @@ async function member() {
     },
   };
   const versions = { release: '', newestLevel: 4, holdsLevel: false, machines: [] };
-  const own = { id: 'a', address: 'a:1', zone: '', voters: 3, createUntil: 0 };
+  const own = { id: 'a', address: 'a:1', zone: '', voters: 3, clusterName: 'shop' };
   const replica = new Replica(
     { ...own, storedClusterId: 'c', versions },
     {
@@ -71,7 +71,7 @@ async function edits(isLeaving: boolean): Promise<string[]> {
   const types: string[] = [];
   const environment = { newId: () => '', now: () => 0, log() {}, setTimer: () => () => {} };
   const versions = { release: '', newestLevel: 4, holdsLevel: false, machines: [] };
-  const own = { id: 'a', address: 'a:1', zone: '', voters: 3, createUntil: 0 };
+  const own = { id: 'a', address: 'a:1', zone: '', voters: 3, clusterName: 'shop' };
   const replica = new Replica(
     { ...own, storedClusterId: 'c', versions },
     {

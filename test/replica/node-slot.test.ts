@@ -86,7 +86,7 @@ test('[REPLICA-144] the stopped node can be collected while its store is rewritt
   const host = { startNode, editStore: () => editing };
   const slot = new NodeSlot(host as unknown as ReplicaHost, assert.ifError);
   slot.start({ type: 'resume' });
-  slot.rewrite({ type: 'soleVoter', leastTerm: 0 });
+  slot.rewrite({ type: 'recover', clusterId: 'c', hasData: true });
   await settled();
   runInNewContext('gc')();
   assert.deepEqual([nodes[0]!.deref(), slot.hasData], [undefined, true]);

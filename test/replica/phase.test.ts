@@ -95,14 +95,14 @@ test('[REPLICA-120] each event leads from each phase to the expected one', () =>
 
 /** The duty while the cluster runs, while the replica surveys, and after the final backup. */
 const DUTIES: Record<keyof typeof PHASES, readonly string[]> = {
-  waiting: ['wait', 'wait', 'closeNode'],
-  ready: ['rememberCluster', 'none', 'closeNode'],
+  waiting: ['wait', 'wait', 'wait'],
+  ready: ['rememberCluster', 'none', 'rememberCluster'],
   'draining, never ready': ['none', 'none', 'closeNode'],
   draining: ['none', 'none', 'closeNode'],
   'leaving, never ready': ['leave', 'leave', 'leave'],
   leaving: ['leave', 'leave', 'leave'],
-  'ended, never ready': ['none', 'none', 'closeNode'],
-  ended: ['none', 'none', 'closeNode'],
+  'ended, never ready': ['none', 'none', 'none'],
+  ended: ['none', 'none', 'none'],
 };
 
 test('each phase has the expected duty', () => {
@@ -118,10 +118,11 @@ test('each phase has the expected duty', () => {
 });
 
 test('[REPLICA-120] each wait has a sentence of its own, and only readiness has none', () => {
-  const fields = { reason: 'r', clusterId: 'c', address: 'a:1', id: 'i', running: 1, expected: 2 };
+  const fields = { clusterId: 'c', address: 'a:1', wanted: 3 };
   const lists = {
     neighbors: [{ address: 'b:1' }],
     members: ['b:1'],
+    closed: [],
     problem: 'several',
     outage: { type: 'electing' },
   };
@@ -130,27 +131,24 @@ test('[REPLICA-120] each wait has a sentence of its own, and only readiness has 
     surveying: 0,
     bootstrapping: 0,
     recording: 0,
-    'may-not-create': 0,
+    'needs-init': 0,
+    'needs-revert': 0,
+    'needs-voters': 0,
     placing: 0,
     backups: 0,
     'discovery-fails': 0,
     leaderless: 0,
-    abstains: 0,
     restored: 0,
-    outlived: 0,
     copy: 0,
-    unlisted: 0,
-    yields: 0,
-    'same-address': 0,
-    'too-few': 0,
     silent: 0,
     'cluster-exists': 0,
   };
   const waits = Object.keys(types).map(
-    (type) => ({ type, ...fields, ...lists, ...(type === 'backups' && { reason: 'b' }) }) as Wait,
+    (type) => ({ type, ...fields, ...lists, reason: type }) as Wait,
   );
-  const sentences = new Set(waits.map(waitsFor));
+  const own = { address: 'a:1', clusterName: 'shop' };
+  const sentences = new Set(waits.map((wait) => waitsFor(wait, own)));
   assert.equal(sentences.size, waits.length);
-  assert.equal(waitsFor(READY), '');
+  assert.equal(waitsFor(READY, own), '');
   assert.ok(!sentences.has(''));
 });

@@ -28,7 +28,7 @@ if (version > 0) {
 async function begin(scenario, version, variables = {}) {
   const discover = await scenario.writeJobs(DECLARATIONS);
   const start = (VERSION) => scenario.startService({ ...variables, VERSION });
-  const services = await Promise.all([1, 2, 3].map(() => start(version)));
+  const services = await scenario.startCluster(3, { ...variables, VERSION: version });
   const client = await connect({ discover });
   scenario.defer(() => client.close());
   return { start, services, jobs: client.jobs, registry: client.registry };
@@ -124,6 +124,6 @@ export async function poisonJob(scenario, { isShared }) {
     'no other job is left',
     async () => (await jobs.list({ queue: 'work' })).length === 1,
   );
-  assert.doesNotMatch(scenario.log.join(''), /lost its majority/);
+  assert.doesNotMatch(scenario.log.join(''), /a majority of the voters must run/);
   return 1;
 }

@@ -1,4 +1,4 @@
-/** The programs of the manual, with other ports and paths, and the processes that run them. */
+/** The programs of the scenarios, some from the manual, and the processes that run them. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,16 +14,30 @@ import { untilWith } from '../../dist/test/support/until.js';
 /** The limit only ends a run that hangs. */
 export const until = untilWith({ withinMs: 120_000, everyMs: 50 });
 
-const TUTORIAL = 'test/docs/earlier/replicas.md';
 const WRITE_EVERY_MS = 100;
+const HOLDFAST = join(import.meta.dirname, '../../bin/holdfast.js');
 
-/** The service that the manual leaves to its reader. As in Fastify, `close` waits for streams. */
+/** jobs.mjs: a replica with a schedule. */
+const REPLICA = `
+import { Holdfast, MemoryLogStore } from 'holdfast';
+
+export const node = await Holdfast.start({
+  clusterName: 'shop',
+  discover: process.env.DISCOVER ?? 'local:7521-7529',
+  store: new MemoryLogStore(),
+  shutdown: true,
+});
+
+node.jobs.cron('report', '*/10 * * * * *', ({ id }) => console.log(\`runs \${id}\`));
+`;
+
+/** server.mjs: the replica's web server. As in Fastify, `close` waits for streams. */
 const SERVICE = `
 import { createServer } from 'node:http';
 
 const server = createServer((request, response) => {
   if (request.url !== '/events') {
-    const { role, replica } = node.status();
+    const { role, replica } = node.status().node ?? node.status();
     const isVoter = replica.role === 'voter';
     return response.end(JSON.stringify({ pid: process.pid, role, isVoter }));
   }
@@ -33,27 +47,34 @@ const server = createServer((request, response) => {
   console.log(\`listens at \${server.address().port}\`);
 });
 const app = { close: () => new Promise((resolve) => server.close(resolve)) };
+node.onShutdown(() => app.close());
 `;
 
-/** The listing that contains `mark`, with each key of `replaced` replaced by its value. */
-export function listing(page, mark, replaced = {}) {
-  let text = blocksOf(page).find((block) => block.text.includes(mark))?.text;
-  assert.ok(text, `${page} has no listing with ${mark}`);
+/** Replaces each key of `replaced` in a program by its value. */
+function edited(program, replaced) {
+  let text = program;
   for (const [from, to] of Object.entries(replaced)) {
-    assert.ok(text.includes(from), `the listing of ${page} lacks ${from}`);
+    assert.ok(text.includes(from), `this program lacks ${from}:\n${program}`);
     text = text.replace(from, to);
   }
   return text;
 }
 
-/** jobs.mjs of the page "Replicas". */
-export function tutorialWith(discover, replaced) {
-  return listing(TUTORIAL, '// jobs.mjs', { 'local:7521-7529': discover, ...replaced });
+/** The listing that contains `mark`, with each key of `replaced` replaced by its value. */
+export function listing(page, mark, replaced = {}) {
+  const text = blocksOf(page).find((block) => block.text.includes(mark))?.text;
+  assert.ok(text, `${page} has no listing with ${mark}`);
+  return edited(text, replaced);
 }
 
-/** server.mjs of that page, which imports jobs.mjs from this path. */
+/** The text of jobs.mjs. */
+export function replicaWith(discover, replaced) {
+  return edited(REPLICA, { 'local:7521-7529': discover, ...replaced });
+}
+
+/** The text of server.mjs, which imports jobs.mjs from this path. */
 export function serviceFor(path) {
-  return SERVICE + listing(TUTORIAL, "from './jobs.mjs'", { './jobs.mjs': path });
+  return `import { node } from '${path}';${SERVICE}`;
 }
 
 /** Sends a request on a connection of its own. Resolves to undefined if that fails. */
@@ -84,6 +105,8 @@ async function keysOf({ registry }) {
 /** The files, processes and clients of one scenario. */
 export class Scenario {
   log = [];
+  /** How many clusters may begin without an automatic backup. */
+  bootstraps = 1;
   #cleanups = [];
   #isOver = false;
 
@@ -98,12 +121,12 @@ export class Scenario {
   }
 
   /**
-   * Writes jobs.mjs and server.mjs of the page "Replicas", and returns their `discover`.
+   * Writes jobs.mjs and server.mjs, and returns their `discover`.
    * `declarations` are further lines of jobs.mjs, and `replaced` changes it.
    */
   async writeJobs(declarations = '', replaced = {}) {
     const discover = await freeRange();
-    this.write('jobs.mjs', tutorialWith(discover, replaced) + declarations);
+    this.write('jobs.mjs', replicaWith(discover, replaced) + declarations);
     this.write('server.mjs', serviceFor('./jobs.mjs'));
     return discover;
   }
@@ -125,6 +148,33 @@ export class Scenario {
     }
     this.defer(() => kill('SIGKILL'));
     return started;
+  }
+
+  /** Runs the command line, and resolves to its `code` and `output`. */
+  async holdfast(words, variables) {
+    const command = this.start([HOLDFAST, ...words], variables);
+    return { code: await command.exited, output: command.output };
+  }
+
+  /** Resolves to the words of the command with this name that one of the processes advises. */
+  async advised(name, processes) {
+    const advice = new RegExp(`this replica waits: .*\`holdfast (${name} [^\`]+)\``);
+    const find = () => advice.exec(processes.map(({ output }) => output).join('\n'));
+    return (await until(`the advice to run ${name}`, find))[1].split(' ');
+  }
+
+  /** Runs that command as it is printed. Resolves to its output. */
+  async follow(name, processes, variables) {
+    const { code, output } = await this.holdfast(await this.advised(name, processes), variables);
+    assert.equal(code, 0, output);
+    return output;
+  }
+
+  /** Makes the first deploy of server.mjs, and resolves once all listen. */
+  async startCluster(count, variables) {
+    const services = Array.from({ length: count }, () => this.start(['server.mjs'], variables));
+    await this.follow('init', services);
+    return Promise.all(services.map((one) => this.listening(one)));
   }
 
   /** Starts server.mjs, and resolves once it listens. */

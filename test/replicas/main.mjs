@@ -5,7 +5,7 @@
  * idle. It takes Linux, where all of 127.0.0.0/8 is loopback.
  *
  * Then it runs the manual's programs through `scenarios.mjs`, for which it installs pm2 from npm.
- * `-- --listings [WORD]` runs only the scenarios, or those with that word in their name.
+ * `-- --listings [WORD...]` runs only the scenarios, or those with such a word in their name.
  *
  * `-- --quick` is the short form for CI. It makes one deploy less, and scales to 6 replicas in
  * place of 12.
@@ -16,6 +16,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'holdfast';
+import { initReplicas } from '../../dist/src/embed/backends/replica/init.js';
 import { until } from '../../dist/test/support/until.js';
 import { callSteadily, shared, tally, trust } from './common.mjs';
 import { startDns } from './dns.mjs';
@@ -26,7 +27,7 @@ import { runScenarios } from './scenarios.mjs';
 
 const IS_LONG = process.argv.includes('--long');
 const IS_QUICK = process.argv.includes('--quick');
-const WORD = process.argv.slice(2).find((one) => !one.startsWith('--')) ?? '';
+const WORDS = process.argv.slice(2).filter((one) => !one.startsWith('--'));
 const DEPLOYS = IS_LONG ? 20 : IS_QUICK ? 1 : 2;
 const SIZES = [3, IS_QUICK ? 6 : 12, 3];
 const MAX_WAIT_MS = 1_500;
@@ -63,6 +64,7 @@ const service = new Orchestrator(directory, noteCall);
 const dns = await startDns(() => service.hosts());
 service.discover = Orchestrator.nameAt(dns.address);
 
+const linesWith = (text) => service.log.filter((line) => line.includes(text));
 const statuses = () => [...service.pods].flatMap(({ status }) => status ?? []);
 const copies = () => statuses().filter(({ appliedIndex }) => appliedIndex >= dataIndex).length;
 
@@ -99,12 +101,19 @@ async function load({ registry }) {
   dataIndex = Math.min(...statuses().map(({ appliedIndex }) => appliedIndex || Infinity));
 }
 
+async function init() {
+  await until('all wait for init', () => linesWith('holdfast init').length >= service.pods.size, {
+    withinMs: MAX_STEP_MS,
+  });
+  await initReplicas({ endpoints: service.endpoints(), clusterName: 'holdfast', tls: shared });
+}
+
 async function run() {
-  await service.scaleTo(4);
+  await Promise.all([service.scaleTo(4), init()]);
   const { discover } = service;
   const admin = await connect({ discover, tls: shared });
   await admin.registry.access.addUser('ops', { roles: ['root'], password: 'secret' });
-  await admin.registry.access.close();
+  await admin.registry.access.enableAuth();
   await admin.close();
   const outside = await connect({ discover, tls: trust, user: 'ops', password: 'secret' });
   const lock = await outside.registry.lock('held');
@@ -131,7 +140,7 @@ async function run() {
   await lock.unlock();
   await outside.close();
   assert.deepEqual(faults, []);
-  assert.equal(service.log.filter((line) => line.includes('has bootstrapped')).length, 1);
+  assert.equal(linesWith('begins the cluster').length, 1);
   const writes = [...before.values()].reduce((sum, count) => sum + count);
   console.log(`ok: ${writes} writes of ${before.size} callers, none lost and none failed`);
 }
@@ -146,7 +155,7 @@ try {
   process.exit(1);
 }
 dns.close();
-const choice = { isLong: IS_LONG, word: WORD };
+const choice = { isLong: IS_LONG, words: WORDS };
 if (!(await runScenarios({ ...choice, pm2, logs: directory }))) process.exit(1);
 await pm2.catch(() => undefined);
 rmSync(directory, { recursive: true });

@@ -35,6 +35,10 @@ export class Orchestrator {
     return listed.map(({ host }) => host);
   }
 
+  endpoints() {
+    return [...this.pods].map(({ host }) => `${host}:${PORT}`);
+  }
+
   get staying() {
     return [...this.pods].filter(({ isStopping }) => !isStopping);
   }

@@ -1,25 +1,34 @@
-/** Pods that run the listing of the page "Replicas". Each has its own address and volume. */
+/** Pods that run a replica with a web server. Each has its own address and volume. */
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { startDns } from './dns.mjs';
-import { responder, serviceFor, tutorialWith, until } from './listings.mjs';
+import { replicaWith, responder, serviceFor, until } from './listings.mjs';
 
 const PORT = 7400;
 const GRACE_MS = 55_000;
 /** The third number of the addresses, which keeps the scenarios apart. */
 let nextNetwork = 200;
 
-/** What replaces the listing's store. */
+/** What replaces the program's store. */
 const STORES = {
   memory: 'new MemoryLogStore()',
   disk: 'new FileLogStore({ path: process.env.VOLUME })',
-  emptyDir: 'new FileLogStore({ path: process.env.VOLUME }), ephemeral: true',
 };
+
+const SERVICE = `
+import { Holdfast } from 'holdfast';
+
+export const node = Holdfast.service('shop');
+await node.start();
+`;
 
 export class Pods {
   /** The hosts that DNS lists. */
   listed = new Set();
   #network = `127.${64 + (process.pid % 128)}.${nextNetwork++}`;
+  /** The variables of all pods, if they run `Holdfast.service`. */
+  variables;
   #count = 0;
   #scenario;
   #replaced;
@@ -38,6 +47,15 @@ export class Pods {
     return pods;
   }
 
+  /** Its pods run `Holdfast.service` on disks, with these further variables. */
+  static async ofService(scenario, variables = {}) {
+    const pods = await Pods.begin(scenario, 'disk');
+    const secret = 's'.repeat(32);
+    pods.client = { discover: pods.discover, secret };
+    pods.variables = { HOLDFAST_DISCOVER: pods.discover, HOLDFAST_SECRET: secret, ...variables };
+    return pods;
+  }
+
   /** Lists a new host. Nothing listens there yet. */
   addHost() {
     const host = `${this.#network}.${++this.#count}`;
@@ -47,14 +65,17 @@ export class Pods {
 
   /**
    * Starts a process on a new pod, or on an earlier one's `host` and volume. `replaced` changes the
-   * listing, and `after` is code that follows it.
+   * program, and `after` is code that follows it.
    */
   start({ host = this.addHost(), replaced = {}, after = '' } = {}) {
     const scenario = this.#scenario;
-    const jobs = tutorialWith(this.discover, { ...this.#replaced, ...replaced });
-    scenario.write(`jobs-${host}.mjs`, jobs + after);
+    const [LISTEN, VOLUME] = [`${host}:${PORT}`, join(scenario.directory, host)];
+    const jobs = replicaWith(this.discover, { ...this.#replaced, ...replaced });
+    scenario.write(`jobs-${host}.mjs`, (this.variables ? SERVICE : jobs) + after);
     scenario.write(`server-${host}.mjs`, serviceFor(`./jobs-${host}.mjs`));
-    const variables = { LISTEN: `${host}:${PORT}`, VOLUME: join(scenario.directory, host) };
+    const variables = this.variables
+      ? { ...this.variables, HOLDFAST_LISTEN: LISTEN, HOLDFAST_DATA: VOLUME }
+      : { LISTEN, VOLUME };
     return Object.assign(scenario.start([`server-${host}.mjs`], variables), { host });
   }
 
@@ -65,6 +86,32 @@ export class Pods {
 
   serveMany(count, options) {
     return Promise.all(Array.from({ length: count }, () => this.serve(options)));
+  }
+
+  startMany(count, options) {
+    return Array.from({ length: count }, () => this.start(options));
+  }
+
+  listening(pods) {
+    return Promise.all(pods.map((pod) => this.#scenario.listening(pod)));
+  }
+
+  /** Makes the first deploy, with the command that the pods advise. */
+  async serveFirst(count, options) {
+    const pods = this.startMany(count, options);
+    await this.#scenario.follow('init', pods, this.variables);
+    return this.listening(pods);
+  }
+
+  /** Starts these pods again, on their hosts and volumes. */
+  restart(pods) {
+    return pods.map(({ host }) => this.start({ host }));
+  }
+
+  /** Ends the processes, and deletes their volumes. */
+  async loseDisks(pods, signal = 'SIGKILL') {
+    await Promise.all(pods.map((pod) => pod.kill(signal)));
+    for (const { host } of pods) rmSync(join(this.#scenario.directory, host), { recursive: true });
   }
 
   /** Ends the pod's process, and then takes it out of DNS. */

@@ -9,7 +9,6 @@ process.once('disconnect', () => process.exit());
 
 const node = await Holdfast.start({
   discover,
-  create: true,
   listen,
   zone,
   store: new FileLogStore({ path }),

@@ -14,11 +14,12 @@ import { deployJobs, killDuringJob, poisonJob } from './jobs.mjs';
 import { listing, request, responder, Scenario, until } from './listings.mjs';
 import { MISHAPS } from './mishaps.mjs';
 import { pm2For } from './pm2.mjs';
-import { untilVoters } from './pods.mjs';
+import { Pods, untilVoters } from './pods.mjs';
+import { SITUATIONS } from './situations.mjs';
 
 const MAX_SCENARIO_MS = 480_000;
 /** The log line of a replica, or of the node of a shared store. */
-const BOOTSTRAP = /has bootstrapped|bootstrapped the cluster with local\b/g;
+const BOOTSTRAP = /this replica begins the cluster|bootstrapped the cluster with local\b/g;
 
 const times = (count, make) => Promise.all(Array.from({ length: count }, make));
 const freePort = async () => (await freeAddresses(1))[0].split(':')[1];
@@ -26,7 +27,7 @@ const freePort = async () => (await freeAddresses(1))[0].split(':')[1];
 /** Each old process drains a stream that never ends, and has to hand over meanwhile. */
 async function deployWithStreams(scenario, isLong) {
   const discover = await scenario.writeJobs();
-  let services = await times(3, () => scenario.startService());
+  let services = await scenario.startCluster(3);
   const check = await scenario.writeSteadily({ discover });
   const replace = async (old) => {
     const stream = await request(old.port, '/events');
@@ -42,7 +43,7 @@ async function deployWithStreams(scenario, isLong) {
   return check();
 }
 
-/** One pod of the page "Deployment" stays. Pairs of others get SIGTERM while they start. */
+/** One pod of the page "Deploy replicas" stays. Pairs of others get SIGTERM while they start. */
 async function deleteWhileStarting(scenario, isLong) {
   const hosts = [1, 2, 3].map((last) => `127.${64 + (process.pid % 128)}.255.${last}`);
   let listed = 1;
@@ -63,16 +64,21 @@ async function deleteWhileStarting(scenario, isLong) {
       HOLDFAST_DISCOVER: discover,
       HOLDFAST_SECRET: secret,
       HOLDFAST_DATA: join(scenario.directory, name),
-      HOLDFAST_EPHEMERAL: 'true',
+      HOLDFAST_VOTERS: '1',
       HOLDFAST_HTTP: `127.0.0.1:${port}`,
     });
     await until(
       `${name} passes ${probe}`,
       async () => (await request(port, probe))?.status === 200,
     );
-    return { ...pod, port };
+    return Object.assign(pod, { port });
   };
-  await startPod('/readyz');
+  const first = await startPod('/livez');
+  const words = await scenario.advised('init', [first]);
+  const probed = await request(first.port, '/readyz');
+  await probed.ended;
+  assert.ok(probed.body.includes(`holdfast ${words.join(' ')}`), probed.body);
+  await scenario.follow('init', [first], { HOLDFAST_SECRET: secret });
   const check = await scenario.writeSteadily({ discover, secret });
 
   // Discovery does not list the first pair, which therefore waits on a machine of any speed.
@@ -95,7 +101,8 @@ async function deleteWhileStarting(scenario, isLong) {
 
 async function reloadUnderPm2(scenario, isLong, installed, instances) {
   const program = await installed;
-  const [discover, port] = [await scenario.writeJobs(), await freePort()];
+  const voters = { 'shutdown: true,': `$& voters: ${instances},` };
+  const [discover, port] = [await scenario.writeJobs('', voters), await freePort()];
   const pm2 = pm2For(scenario, program, { PORT: port });
   const known = new Set();
   const allAreNew = async () => {
@@ -107,6 +114,8 @@ async function reloadUnderPm2(scenario, isLong, installed, instances) {
   };
   const timeouts = ['--kill-timeout', '30000', '--listen-timeout', '60000'];
   await pm2('start', 'server.mjs', '-i', String(instances), ...timeouts);
+  const init = await scenario.holdfast(['init', '--discover', discover, '--cluster', 'shop']);
+  assert.equal(init.code, 0, init.output);
   await allAreNew();
   const check = await scenario.writeSteadily({ discover });
   for (let left = isLong ? 3 : 1; left > 0; left--) {
@@ -120,7 +129,7 @@ async function reloadUnderPm2(scenario, isLong, installed, instances) {
 async function reloadSharedStore(scenario, isLong, installed) {
   const project = new Project();
   scenario.defer(() => project[Symbol.asyncDispose]());
-  const variables = { NODE_ENV: 'production', HOLDFAST_DISCOVER: 'local' };
+  const variables = { NODE_ENV: 'production', ...project.oneMachine() };
   const pm2 = pm2For(scenario, await installed, variables);
   const checkRelease = async (release) => {
     await until('four new instances write', () => project.writers().length === 4 * release);
@@ -145,25 +154,18 @@ async function reloadSharedStore(scenario, isLong, installed) {
   return writes;
 }
 
-/**
- * The leader and the follower die in turns, once both vote: until then the second may lack writes.
- * Every third successor starts after the healing.
- */
+/** The voter and the standby die in turns, and return on their disks. */
 async function killOneOfTwo(scenario, isLong) {
-  const soonProven = { 'create: true,': 'create: true, settings: { voteDelayMs: 2_000 },' };
-  const discover = await scenario.writeJobs('', soonProven);
-  let pair = await times(2, () => scenario.startService());
-  const check = await scenario.writeSteadily({ discover });
+  const pods = await Pods.begin(scenario, 'disk', 'voters: 1,');
+  let pair = await pods.serveFirst(2);
+  const check = await scenario.writeSteadily({ discover: pods.discover });
   for (let kill = 0; kill < (isLong ? 10 : 3); kill++) {
-    await untilVoters(pair, 2);
-    const [leader, follower] = await until('one of the two leads', async () => {
-      const roles = await Promise.all(pair.map(async ({ port }) => (await responder(port))?.role));
-      return roles.includes('leader') && (roles[0] === 'leader' ? pair : pair.toReversed());
-    });
-    const [lost, survivor] = kill % 2 === 0 ? [leader, follower] : [follower, leader];
+    const [voter] = await untilVoters(pair, 1);
+    const standby = pair.find((one) => one !== voter);
+    const [lost, survivor] = kill % 2 === 0 ? [voter, standby] : [standby, voter];
     await lost.kill('SIGKILL');
-    if (kill % 3 === 2) await check();
-    pair = [survivor, await scenario.startService()];
+    if (lost === standby) await check();
+    pair = [survivor, await pods.serve({ host: lost.host })];
     await check();
   }
   return check();
@@ -175,10 +177,10 @@ const LANE_DELAY_MS = 4_000;
 
 /**
  * Runs the scenarios side by side, and returns whether all have passed.
- * `word` selects them by name, `pm2` is the result of `installPm2`, and the directory `logs` gets
+ * `words` select them by name, `pm2` is the result of `installPm2`, and the directory `logs` gets
  * the log of each that fails.
  */
-export async function runScenarios({ isLong, word, pm2, logs }) {
+export async function runScenarios({ isLong, words, pm2, logs }) {
   const scenarios = {
     'jobs: one ends its process': (one) => poisonJob(one, { isShared: false }),
     'jobs: one ends its process beside another': (one) => poisonJob(one, { isShared: true }),
@@ -191,9 +193,11 @@ export async function runScenarios({ isLong, word, pm2, logs }) {
     'pm2 reloads three instances': (one) => reloadUnderPm2(one, isLong, pm2, 3),
     'pm2 reloads instances that share a store': (one) => reloadSharedStore(one, isLong, pm2),
     ...MISHAPS,
+    ...SITUATIONS,
   };
-  const chosen = thirdOf(Object.entries(scenarios)).filter(([name]) => name.includes(word));
-  assert.ok(chosen.length > 0, `no scenario has '${word}' in its name`);
+  const isChosen = ([name]) => words.length === 0 || words.some((word) => name.includes(word));
+  const chosen = thirdOf(Object.entries(scenarios)).filter(isChosen);
+  assert.ok(chosen.length > 0, 'no scenario has such a name');
   const waiting = chosen.entries();
   const results = [];
   await inPackage(async (directory) => {
@@ -216,7 +220,7 @@ async function passes(name, scenario, work, logFile) {
   );
   try {
     const writes = await Promise.race([work(scenario), late]).finally(() => scenario.end());
-    assert.equal(scenario.log.join('').match(BOOTSTRAP)?.length, 1, 'bootstraps');
+    assert.equal(scenario.log.join('').match(BOOTSTRAP)?.length, scenario.bootstraps, 'bootstraps');
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
     console.log(`${name}: ${seconds} s, ${writes} writes, none lost`);
     return true;

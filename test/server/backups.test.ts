@@ -84,7 +84,7 @@ test('[BACKUP-1] a backup is the state at its start, whatever is written meanwhi
       node: 'a',
       revision: 200,
       index: 200,
-      time: 2_000,
+      clusterTime: 2_000,
     },
   });
   assert.equal(responses.at(-1)?.type, 'ok');

@@ -9,9 +9,9 @@ import {
   encodeQuery,
   type Response,
 } from '../../src/protocol/index.ts';
-import { startServer, type RunningServer } from '../../src/server/index.ts';
+import type { RunningServer } from '../../src/server/index.ts';
 import { until } from '../support/until.ts';
-import { Asker, occupyPort, TestCluster } from './support/cluster.ts';
+import { Asker, occupyPort, startServer, TestCluster } from './support/cluster.ts';
 import { put, putResult } from './support/registry.ts';
 
 const PATIENCE = { timeoutMs: 10_000 };
@@ -237,7 +237,6 @@ const BAD_OPTIONS: readonly (readonly [what: string, options: object, rule: RegE
   ['values larger than commands', { limits: { maxValueBytes: 1e9 } }, /is too small for a value/],
   ['a limit of 0', { limits: { maxKeyBytes: 0 } }, /limits.maxKeyBytes must be/],
   ['an empty cluster name', { clusterName: '' }, /a cluster name must not be empty/],
-  ['no store', { store: 'sqlite' }, /a store must be a LogStore/],
   ['TLS without a certificate', { tls: { key: 'k' } }, /tls.cert/],
 ];
 

@@ -202,14 +202,14 @@ test('[SRV-25] a state replaced by a snapshot is looked at as a whole', () => {
   assert.deepEqual(reported, places.slice(1), 'one is gone, one holds');
 });
 
-test('[SRV-24] whatever joins, leaves and ends, a waiter is notified once decided', () => {
+test('[SRV-24] whatever joins, leaves and ends, a waiter is notified once decided', async () => {
   const step = fc.record({
     what: fc.constantFrom('join', 'join', 'join', 'leave', 'end', 'drop', 'batch'),
     which: fc.nat(20),
     name: fc.constantFrom('a', 'b'),
     shared: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const model = new Model();
       const { log, reported, waits } = model;

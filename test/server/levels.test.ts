@@ -2,14 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
-import {
-  decodeEvents,
-  decodeRequest,
-  encodeCommand,
-  encodeRequest,
-  UNFILTERED,
-  type Request,
-} from '../../src/protocol/index.ts';
+import { decodeEvents, encodeCommand, UNFILTERED } from '../../src/protocol/index.ts';
 import { decodeResult, EXCLUSIVE, queueKey, type SessionId } from '../../src/registry/index.ts';
 import { put } from './support/registry.ts';
 import { delivered, TestService, type TestChannel } from './support/service.ts';
@@ -62,34 +55,24 @@ function keysOf(client: TestChannel, id: number): string[] {
   });
 }
 
-/** A watch as release 0.1.0 requests it, which knows a place by its key only. */
-function watchByKey(id: number, place: string): Request {
-  const watch = { type: 'watch', start: place, end: `${place}\0`, from: 1 } as const;
-  return decodeRequest(encodeRequest({ ...watch, id, filter: UNFILTERED }, 5));
-}
-
-test('[LEVEL-26] a lost lock is reported at every level, to older clients too', async () => {
+test('[LEVEL-26] a lost lock is reported at every level', async () => {
   const service = new TestService();
   const held = lockIn(service);
   const place = queueKey('jobs/nightly', held.session);
   const client = service.open();
   const byName = { type: 'watch', start: place, end: `${place}\0`, from: 1 } as const;
-  client.send({ ...byName, id: 1, filter: UNFILTERED, isPlace: true }, watchByKey(2, place));
+  const watch = { ...byName, filter: UNFILTERED, isPlace: true };
+  client.send({ ...watch, id: 1 });
   await settled(service);
   raise(service);
   await settled(service);
-  for (const id of [1, 2]) {
-    const ended = client.of(id).at(-1);
-    assert.ok(ended?.type === 'watchEnded' && ended.code === 'stopped', 'it is placed anew');
-    const from = ended.resumeFrom;
-    const request =
-      id === 1 ? { ...byName, id: 1, filter: UNFILTERED, isPlace: true } : watchByKey(2, place);
-    client.send({ ...request, id: id + 10, from } as Request);
-  }
+  const ended = client.of(1).at(-1);
+  assert.ok(ended?.type === 'watchEnded' && ended.code === 'stopped', 'it is placed anew');
+  client.send({ ...watch, id: 2, from: ended.resumeFrom });
   await settled(service);
   held.break();
   await settled(service);
-  for (const id of [11, 12]) assert.equal(keysOf(client, id).length, 1, 'the end of the place');
+  assert.equal(keysOf(client, 2).length, 1, 'the end of the place');
 });
 
 test('[LEVEL-26] broken locks are reported by name on request, at every level', async () => {

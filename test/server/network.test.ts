@@ -11,11 +11,7 @@ import {
   REQUEST_FRAME,
   type Request,
 } from '../../src/protocol/index.ts';
-import {
-  CLIENT_PROTOCOL_VERSION,
-  encodeFrame,
-  FIRST_CLIENT_PROTOCOL_VERSION,
-} from '../../src/wire/index.ts';
+import { CLIENT_PROTOCOL_VERSION, encodeFrame } from '../../src/wire/index.ts';
 import { PacedRequests } from '../../src/connections/paced-requests.ts';
 import { until } from '../support/until.ts';
 import { NetworkClient, NetworkService } from './support/network.ts';
@@ -44,7 +40,6 @@ test('[SRV-30] a client is welcomed, and the responses of one turn share one wri
     clusterName: 'test-cluster',
     clusterId: 'cluster',
     leaderAddress: 'b:7400',
-    clientProtocolVersion: CLIENT_PROTOCOL_VERSION,
   });
   const socket = service.accepted[0]!;
   let writes = 0;
@@ -151,11 +146,7 @@ test('[SRV-70] a client is shown that its long request arrives', async () => {
 
 const GARBAGE: readonly (readonly [name: string, bytes: Uint8Array, reason: RegExp])[] = [
   ['noise in place of a frame', randomBytes(64), /header fails its checksum/],
-  [
-    'a request of no known type',
-    frame(Uint8Array.of(FIRST_CLIENT_PROTOCOL_VERSION, 99, 1)),
-    /unknown request type 99/,
-  ],
+  ['a request of an older version', frame(Uint8Array.of(5, 7, 1)), /client protocol version 5/],
   ['a request of another version', frame(Uint8Array.of(9, 7, 1)), /client protocol version 9/],
   ['a truncated request', frame(Uint8Array.of(CLIENT_PROTOCOL_VERSION, 4)), /bytes wanted/],
   ['a frame of a kind for peers', encodeFrame(100, Uint8Array.of(1)), /frame of kind 100/],

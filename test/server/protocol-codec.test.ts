@@ -18,13 +18,13 @@ import {
   type Request,
   type Response,
 } from '../../src/protocol/index.ts';
-import { FIRST_CLIENT_PROTOCOL_VERSION, FrameDecoder, FrameWriter } from '../../src/wire/index.ts';
+import { FrameDecoder, FrameWriter } from '../../src/wire/index.ts';
 import { anyRequest, anyResponse } from './support/arbitraries.ts';
 
 const RUNS = { numRuns: 300 };
 
-test('[SRV-1] every request survives its encoding', () => {
-  fc.assert(
+test('[SRV-1] every request survives its encoding', async () => {
+  await fc.assert(
     fc.property(anyRequest, (request) => {
       assert.deepEqual(plain(decodeRequest(encodeRequest(request))), plain(request));
     }),
@@ -32,8 +32,8 @@ test('[SRV-1] every request survives its encoding', () => {
   );
 });
 
-test('[SRV-1] every response survives its encoding', () => {
-  fc.assert(
+test('[SRV-1] every response survives its encoding', async () => {
+  await fc.assert(
     fc.property(anyResponse, (response) => {
       assert.deepEqual(plain(decodeResponse(encodeResponse(response))), plain(response));
     }),
@@ -75,7 +75,7 @@ test('[SRV-2] a large payload goes to the socket uncopied', () => {
   assert.equal(decodeRequest(second.head).id, 10);
 });
 
-test('[SRV-3] a truncated message is rejected, wherever it is cut before its payload', () => {
+test('[SRV-3] a truncated message is rejected, wherever it is cut before its payload', async () => {
   const requests: Request[] = [
     { type: 'watch', id: 300, start: 'from', end: 'to', from: 77, filter: UNFILTERED },
     { type: 'cancel', id: 300 },
@@ -96,7 +96,7 @@ test('[SRV-3] a truncated message is rejected, wherever it is cut before its pay
       assert.throws(() => decodeRequest(bytes.subarray(0, length)), MalformedBytesError);
     }
   }
-  fc.assert(
+  await fc.assert(
     fc.property(anyResponse, fc.nat(), (response, at) => {
       if ('payload' in response) return;
       const bytes = encodeResponse(response);
@@ -107,10 +107,9 @@ test('[SRV-3] a truncated message is rejected, wherever it is cut before its pay
   );
 });
 
-test('[SRV-3] bytes left over, unknown tags and other versions are rejected', () => {
-  const status = encodeRequest({ type: 'status', id: 1 }, FIRST_CLIENT_PROTOCOL_VERSION);
-  assert.throws(() => decodeRequest(Uint8Array.of(...status, 0)), /left over/);
-  assert.throws(() => decodeRequest(Uint8Array.of(status[0]!, 99, 1)), /unknown request type 99/);
+test('[SRV-3] unknown tags and other versions are rejected', () => {
+  const status = encodeRequest({ type: 'status', id: 1 });
+  assert.throws(() => decodeRequest(Uint8Array.of(status[0]!, 99, 1)), /requests of type 99/);
   assert.throws(() => decodeRequest(Uint8Array.of(9, ...status.subarray(1))), /version 9/);
   assert.throws(() => decodeRequest(Uint8Array.of(status[0]!, status[1]!, 0)), /id 0/);
   assert.throws(() => decodeResponse(Uint8Array.of(status[0]!, 99, 1)), /unknown response type/);
@@ -137,8 +136,8 @@ test('[LEVEL-4] what a later release adds to messages is passed over', () => {
   );
 });
 
-test('[SRV-3] no bytes make a decoder do anything but decode or reject', () => {
-  fc.assert(
+test('[SRV-3] no bytes make a decoder do anything but decode or reject', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.nat({ max: 10 }), (noise, tag) => {
       const bytes = Uint8Array.of(1, tag, ...noise);
       for (const decode of [decodeRequest, decodeResponse]) {
@@ -162,8 +161,10 @@ test('[SRV-4] a patience is whole milliseconds, cut to one day', () => {
   assert.equal(sent(Infinity), MAX_REQUEST_TIMEOUT_MS);
   // A request from a client that does not clamp its timeout of 2^35 ms.
   const query = { type: 'leaderQuery', id: 1, timeoutMs: 0, query: NO_BYTES } as const;
-  const none = encodeRequest(query, FIRST_CLIENT_PROTOCOL_VERSION);
-  const greedy = decodeRequest(Buffer.concat([none.subarray(0, -1), GREEDY_VARINT]));
+  const none = encodeRequest(query);
+  const greedy = decodeRequest(
+    Buffer.concat([none.subarray(0, -2), GREEDY_VARINT, none.subarray(-1)]),
+  );
   assert.equal(greedy.type === 'leaderQuery' && greedy.timeoutMs, MAX_REQUEST_TIMEOUT_MS);
 });
 

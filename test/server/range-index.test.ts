@@ -24,8 +24,8 @@ function found(index: RangeIndex<KeyRange>, key: string): KeyRange[] {
   return entries;
 }
 
-test('[WATCH-50] a lookup finds exactly the ranges that contain the key, each once', () => {
-  fc.assert(
+test('[WATCH-50] a lookup finds exactly the ranges that contain the key, each once', async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyRange, { maxLength: 60, size: 'max' }),
       fc.array(text),

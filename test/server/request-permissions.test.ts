@@ -105,6 +105,7 @@ const HTTP: Readonly<Record<string, Right>> = {
   'GET /ui/machine': 'view',
   'GET /ui/queue': 'view',
   'PUT /ui/dead-letter': 'change',
+  'PUT /ui/broken-lock': 'change',
   'PUT /ui/key': 'change',
   'DELETE /ui/key': 'change',
 };

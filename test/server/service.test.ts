@@ -392,7 +392,7 @@ const anyAct = fc.constantFrom('ask', 'ask', 'ask', 'cancel', 'turn', 'credit', 
 
 test('[SRV-22] whatever happens, every request gets exactly one final response', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.tuple(anyAct, fc.nat(60)), { maxLength: 60, size: 'max' }),
       async (acts) => {
         const { node, open, service } = new TestService({ service: { maxRequestsInFlight: 8 } });

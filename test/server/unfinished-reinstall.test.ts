@@ -1,6 +1,7 @@
 /** A reinstall that was interrupted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { HoldfastError } from '../../src/base/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import type { RunningServer } from '../../src/server/index.ts';
 import { until } from '../support/until.ts';
@@ -40,4 +41,21 @@ test('[TREE-54] so does one whose process ended with its store given up', async 
   const again = await cluster.run(id);
   assert.equal(again.node.status().storeId, storeId, 'it starts on what it had');
   await votesAnew(cluster, id, storeId);
+});
+
+test('[TREE-54] a node serves again if two resumed attempts came to nothing', async () => {
+  await using cluster = await TestCluster.start();
+  const { node, service } = await followerOf(cluster);
+  const changeMembership = node.changeMembership.bind(node);
+  let attempts = 0;
+  node.changeMembership = async () => {
+    attempts += 1;
+    throw new HoldfastError('connection-lost', 'a planted loss');
+  };
+  await changeMembership({ type: 'standDown', id: node.id }, PATIENCE);
+  await until('the second attempt', () => attempts >= 2);
+  // As when a new leader has dropped the entry by which this node stood down.
+  const status = node.status.bind(node);
+  node.status = () => ({ ...status(), membership: undefined });
+  await until('it serves', () => service.quarantined === undefined);
 });

@@ -118,8 +118,8 @@ function withOne(model: WatchModel, which: number, act: (run: WatchRun) => void)
 }
 
 const IDS = '[WATCH-51] [WATCH-52] [WATCH-66] [WATCH-67] [WATCH-68]';
-test(`${IDS} no watch misses, repeats or reorders anything`, () => {
-  fc.assert(
+test(`${IDS} no watch misses, repeats or reorders anything`, async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 200, size: 'max' }), (steps) => {
       const model = new WatchModel();
       for (const step of steps) perform(model, step);
@@ -133,9 +133,9 @@ test(`${IDS} no watch misses, repeats or reorders anything`, () => {
   );
 });
 
-test('[WATCH-53] what history no longer has ends a watch, and never leaves a silent gap', () => {
+test('[WATCH-53] what history no longer has ends a watch, without a silent gap', async () => {
   let compacted = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyStep, { minLength: 50, maxLength: 200, size: 'max' }), (steps) => {
       const model = new WatchModel({ historyRevisions: 8 });
       for (const step of steps) perform(model, step);
@@ -150,8 +150,8 @@ test('[WATCH-53] what history no longer has ends a watch, and never leaves a sil
   assert.ok(compacted > 100, `only ${compacted} watches were compacted away`);
 });
 
-test('[WATCH-54] a watch is sent no more than its window and one message on credit', () => {
-  fc.assert(
+test('[WATCH-54] a watch is sent no more than its window and one message on credit', async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 200, size: 'max' }), (steps) => {
       const model = new WatchModel();
       // One message: a slice, or one revision that is larger, and its framing.

@@ -14,9 +14,10 @@ const ITERATIONS_MS = IS_FULL ? [300, 600, 1_000, 2_000] : [300, 2_000];
 const MAX_SERVING_MS = 600;
 /** Twice the silence after which a voter counts as dead. */
 const LOAD_MS = 20_000;
+const IN_MEMORY = { HOLDFAST_MAY_LOSE_DATA: 'true' };
 const SETUPS = {
-  'in memory': () => ({}),
-  'with backups': (folder: string) => ({ HOLDFAST_BACKUPS: `${folder}/backups` }),
+  'in memory': () => IN_MEMORY,
+  'with backups': (folder: string) => ({ ...IN_MEMORY, HOLDFAST_BACKUPS: `${folder}/backups` }),
   'on disks': (folder: string, at: number) => ({ HOLDFAST_DATA: `${folder}/data-${at}` }),
 };
 
@@ -73,6 +74,7 @@ for (const [name, variablesOf] of thirdOf(Object.entries(SETUPS))) {
             ...variablesOf(project.path, at),
           }),
         );
+        if (name !== 'with backups') await project.init(addresses);
         await outlastPeak(replicas, iterationMs);
         await outlastLeader(replicas);
       });

@@ -35,11 +35,14 @@ async function counts(child: Child, expected: number): Promise<void> {
 
 const skip = !hasContainers && 'needs namespaces, and the command ip';
 
+/** The test's volume is no mount. */
+const PRODUCTION = { NODE_ENV: 'production', HOLDFAST_MAY_LOSE_DATA: 'true' };
+
 describe('containers on one volume', { skip, concurrency: 2 }, () => {
   test('[SHARE-8] deploys overlap, with a long path, a secret and backups', async () => {
     await using volume = new Volume('long'.repeat(40), SECRET);
     const variables = {
-      NODE_ENV: 'production',
+      ...PRODUCTION,
       HOLDFAST_HTTP: '127.0.0.1:9400',
       HOLDFAST_BACKUPS: join(volume.path, 'backups'),
     };
@@ -65,7 +68,10 @@ describe('containers on one volume', { skip, concurrency: 2 }, () => {
     await using volume = new Volume();
     const holder = volume.run([]);
     await counts(holder, 1);
-    const watch = volume.run(CONTAINER, [HOLDFAST, 'watch', 'count', '--from', '1']);
+    const get = volume.run([], [HOLDFAST, '--timeout', '1m', 'get', 'count', '-w', 'json']);
+    assert.equal(await get.ended, 0, get.output);
+    const [, from = ''] = /"modRevision": ?(\d+)/.exec(get.output) ?? [];
+    const watch = volume.run(CONTAINER, [HOLDFAST, 'watch', 'count', '--from', from]);
     await prints(watch, /count/);
     for (const around of [CONTAINER, OWN_PIDS]) {
       const status = volume.run(around, [HOLDFAST, '--timeout', '1m', 'status', '--all']);
@@ -103,14 +109,12 @@ describe('containers on one volume', { skip, concurrency: 2 }, () => {
   });
 });
 
-test('[SERVICE-11] a deploy that overlaps adds a secret and backups', async () => {
+test('[SERVICE-11] a deploy that overlaps adds a secret', async () => {
   await using volume = new Volume();
   const old = volume.run([]);
   await counts(old, 1);
-  const added = { HOLDFAST_SECRET: SECRET, HOLDFAST_BACKUPS: join(volume.path, 'backups') };
-  const next = volume.run([], [PROGRAM], added);
+  const next = volume.run([], [PROGRAM], { HOLDFAST_SECRET: SECRET });
   await counts(next, 2);
-  await prints(next, /only some processes of this service have `backups`/);
   old.send('SIGTERM');
   await old.ended;
   await counts(next, 3);

@@ -59,27 +59,58 @@ test('[FRAMEWORK-7] limiters share counters by name, and each ends with its wind
   assert.equal(await node.registry.count(), 0);
 });
 
-test('[FRAMEWORK-8] beyond maxKeys or a quota, callers are counted in the process', async () => {
-  for (const maxKeys of [5, 1_000]) {
-    await using node = testService();
-    if (maxKeys > 5) await node.registry.access.setQuota('rate-limits/', { keys: 5 });
-    const store = rateLimitStore(node.registry, 'login', { maxKeys });
-    const ids = times(20, (at) => `${'/'.repeat(10_000)}${at}`);
-    const allCount = async (expected: number) => {
-      for (const hits of await Promise.all(ids.map((id) => store.increment(id)))) {
-        assert.equal(hits.totalHits, expected);
-      }
-    };
-    await allCount(1);
-    await allCount(2);
-    assert.equal(await node.registry.count(), 5);
-    await Promise.all(ids.flatMap((id) => times(3, () => store.decrement(id))));
-    await allCount(1);
-    await Promise.all(ids.map((id) => store.resetKey(id)));
-    await allCount(1);
-    await store.resetAll();
-    await allCount(1);
-  }
+test('[FRAMEWORK-8] beyond a quota, callers are counted in the process', async () => {
+  await using node = testService();
+  await node.registry.access.setQuota('rate-limits/', { keys: 5 });
+  const store = rateLimitStore(node.registry, 'login');
+  const ids = times(20, (at) => `${'/'.repeat(10_000)}${at}`);
+  const allCount = async (expected: number) => {
+    for (const hits of await Promise.all(ids.map((id) => store.increment(id)))) {
+      assert.equal(hits.totalHits, expected);
+    }
+  };
+  await allCount(1);
+  await allCount(2);
+  assert.equal(await node.registry.count(), 5);
+  await Promise.all(ids.flatMap((id) => times(3, () => store.decrement(id))));
+  await allCount(1);
+  await Promise.all(ids.map((id) => store.resetKey(id)));
+  await allCount(1);
+  await store.resetAll();
+  await allCount(1);
+});
+
+test('[FRAMEWORK-8] a flood takes twice maxKeys, and its callers are spread', async () => {
+  await using node = testService();
+  const store = rateLimitStore(node.registry, 'login', { maxKeys: 20 });
+  const hits = await Promise.all(times(220, (at) => store.increment(`caller-${at}`)));
+  assert.equal(await node.registry.count(), 40);
+  assert.equal(hits.filter(({ totalHits }) => totalHits === 1).length, 40);
+  await node.advance('61s');
+  assert.equal(await node.registry.count(), 0);
+});
+
+test('[FRAMEWORK-8] a caller stays in its group, and its reset frees no other', async () => {
+  await using node = testService();
+  const store = rateLimitStore(node.registry, 'login', { maxKeys: 1 });
+  const hitsOf = async (id: string) => (await store.increment(id)).totalHits;
+  await hitsOf('first');
+  assert.deepEqual([await hitsOf('ada'), await hitsOf('bob'), await hitsOf('first')], [1, 2, 2]);
+  await store.decrement('bob');
+  assert.equal((await store.get('ada'))?.totalHits, 1);
+  await store.resetKey('bob');
+  await store.decrement('bob');
+  assert.deepEqual([await hitsOf('bob'), await hitsOf('ada')], [1, 2]);
+});
+
+test('[FRAMEWORK-8] room that comes free gives no caller a second limit', async () => {
+  await using node = testService();
+  const store = rateLimitStore(node.registry, 'login', { maxKeys: 3 });
+  for (const id of ['a', 'b', 'c']) await store.increment(id);
+  await node.advance('40s');
+  await store.increment('ada');
+  await node.advance('30s');
+  assert.equal((await store.increment('ada')).totalHits, 2);
 });
 
 test('[FRAMEWORK-8] a counter that can no longer be written goes on from its count', async () => {
@@ -162,6 +193,22 @@ test('[FRAMEWORK-9] neither a touch nor a save undoes a logout', async () => {
   await there.set('a', login('bob'));
   await here.set('a', loaded);
   assert.deepEqual(await here.get('a'), login('bob'));
+});
+
+test('[FRAMEWORK-9] a shorter maxAge ends a login sooner, also beside slow requests', async () => {
+  await using node = testService();
+  const sessions = sessionsOf(node.registry);
+  await sessions.set('a', login());
+  await sessions.touch('a', login());
+  const [shortened, touched, saved] = await Promise.all(times(3, () => sessions.get('a')));
+  const short = { ...cookie, originalMaxAge: 10_000 };
+  await sessions.touch('a', Object.assign(shortened!, { cookie: short }));
+  await sessions.touch('a', touched!);
+  const renewed = { originalMaxAge: cookie.originalMaxAge - 1, expires: new Date(1).toJSON() };
+  await sessions.set('a', Object.assign(saved!, { cookie: renewed, theme: 'dark' }));
+  assert.deepEqual(await sessions.get('a'), { cookie: short, user: 'ada', theme: 'dark' });
+  await node.advance('11s');
+  assert.equal(await sessions.get('a'), null);
 });
 
 test('[FRAMEWORK-9] a save writes only what its request has changed', async () => {

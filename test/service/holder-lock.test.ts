@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { HolderLock } from '../../src/embed/service/holder-lock.ts';
+import { HolderLock } from '../../src/embed/backends/one-machine/holder-lock.ts';
 import { holderFolder, holderSocket } from '../../src/log-store/lock/holder-file.ts';
 import { Project } from './one-machine/project.ts';
 

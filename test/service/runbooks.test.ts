@@ -48,6 +48,13 @@ async function startAll(project: Project, processes: object[], more = {}): Promi
   return all;
 }
 
+async function firstDeploy(project: Project, processes: NodeJS.ProcessEnv[]): Promise<Child[]> {
+  const replicas = processes.flatMap((variables) => variables['HOLDFAST_LISTEN'] ?? []);
+  const starting = startAll(project, processes);
+  if (replicas.length > 0) await project.init(replicas);
+  return await starting;
+}
+
 async function killAll(children: Child[]): Promise<void> {
   for (const child of children) child.kill('SIGKILL');
   await Promise.all(children.map(({ ended }) => ended));
@@ -62,7 +69,7 @@ for (const mode of ['one machine', 'replicas']) {
   test(`[SERVICE-20] HOLDFAST_SKIP_ENTRY skips a failing entry: ${mode}`, async () => {
     await using project = new Project();
     const processes = mode === 'replicas' ? await threeReplicas() : [{}];
-    const failing = await startAll(project, processes);
+    const failing = await firstDeploy(project, processes);
     await counts(failing[0]!, 1);
     failing[0]!.send('break');
     const token = () =>
@@ -81,7 +88,7 @@ for (const mode of ['one machine', 'replicas']) {
 test("holdfast recover heals a lost majority with the service's variables and name", async () => {
   await using project = new Project('a secret of the tests with 32 characters or more');
   const processes = await threeReplicas();
-  const [survivor, ...lost] = await startAll(project, processes);
+  const [survivor, ...lost] = await firstDeploy(project, processes);
   const command = async (...args: string[]) => {
     const child = project.start([HOLDFAST, ...args], processes[0]);
     return (await child.ended) === 0 ? child.output : '';
@@ -98,5 +105,9 @@ test("holdfast recover heals a lost majority with the service's variables and na
     return id !== undefined;
   });
   assert.notEqual(await command('recover', '--cluster', 'shop', '--abandon', id!), '');
+  const replacements = processes
+    .slice(1)
+    .map((one, at) => ({ ...one, HOLDFAST_DATA: `new-${at}` }));
+  await startAll(project, replacements);
   await counts(survivor!, 2);
 });

@@ -7,11 +7,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { runInit } from '../support/init.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { untilWith } from '../support/until.ts';
 
 const until = untilWith({ withinMs: 90_000 });
 const SECRET = { HOLDFAST_DISCOVER: 'local', HOLDFAST_SECRET: 's'.repeat(32) };
+/** Production may begin in the project's folder. */
+const IN_PROJECT = { HOLDFAST_DISCOVER: 'local', HOLDFAST_MAY_LOSE_DATA: 'true' };
+const LONE_REPLICA = { HOLDFAST_MAY_LOSE_DATA: 'true', HOLDFAST_VOTERS: '1' };
 const entry = import.meta.resolve('holdfast');
 const MODULE = `import { Holdfast, defineStateMachine } from '${entry}';
   import { setTimeout as sleep } from 'node:timers/promises';
@@ -70,16 +74,18 @@ describe('processes of a service', { concurrency: 2 }, () => {
     const { start, run } = project(t);
     const adds = `await mails.add('a'); await sleep(200);
       console.log((await node.jobs.list()).length);`;
-    assert.equal(await run(adds, { ...SECRET, HOLDFAST_BACKUPS: 'backups' }), '1');
+    const saves = { ...SECRET, HOLDFAST_BACKUPS: 'backups' };
+    assert.equal(await run(adds, saves), '1');
     assert.equal(await run(adds, { NODE_ENV: 'test' }), '1');
     const holds = `await registry.withLock('a', async () => {
       console.log('holds');
       await until('a waiter', async () => (await registry.lockQueue('a')).length > 1);
       await sleep(3000);
     });`;
-    const server = start(SERVER + holds);
+    const server = start(SERVER + holds, saves);
     await Promise.all([server.prints('sends a'), server.prints('holds')]);
-    assert.equal(await run("registry.withLock('a', () => console.log('got it'));"), 'got it');
+    const waits = "registry.withLock('a', () => console.log('got it'));";
+    assert.equal(await run(waits, saves), 'got it');
     assert.equal(server.seen.hasEnded, false);
   });
 
@@ -99,7 +105,7 @@ describe('processes of a service', { concurrency: 2 }, () => {
 
   test('[SERVICE-11] a process that could not take over fails its start', async (t) => {
     const { start, run } = project(t);
-    const holder = start(SERVER, { ...SECRET, VERSION: 2 });
+    const holder = start(SERVER, { ...SECRET, ...IN_PROJECT, VERSION: 2 });
     await holder.prints('ready');
     const reads = "await registry.get('a').catch(({ message }) => console.log(message));";
     assert.match(await run(reads + 'node.stop()'), /with a secret, and this one has none/);
@@ -107,7 +113,7 @@ describe('processes of a service', { concurrency: 2 }, () => {
       await run(TRY_START + 'node.stop()', SECRET),
       /need version 2 of the state machine own/,
     );
-    const next = start(SERVER, { VERSION: 2 });
+    const next = start(SERVER, { VERSION: 2, HOLDFAST_INSECURE: 'true' });
     await until('the reason', () => /start of shop waits.* with a secret/.test(next.seen.err));
     await holder.kill();
     await next.prints('ready');
@@ -244,7 +250,8 @@ describe('the start and the end of a server', { concurrency: 2 }, () => {
       await node.start();
       await mails.add('a');`;
     for (const HOLDFAST_DISCOVER of ['local', ...(await freeAddresses(1))]) {
-      const server = project(t).start(source, { HOLDFAST_DISCOVER, HOLDFAST_BACKUPS: 'backups' });
+      const variables = { ...LONE_REPLICA, HOLDFAST_DISCOVER, HOLDFAST_BACKUPS: 'backups' };
+      const server = project(t).start(source, variables);
       await server.prints('begins');
       assert.deepEqual(await server.kill('SIGTERM'), [1, null]);
       assert.equal(server.seen.out, 'begins\nends\ncloses true\n');
@@ -284,25 +291,21 @@ describe('deploys of a service', { concurrency: 2 }, () => {
   test('[SERVICE-11] production can roll a new version back', async (t) => {
     const { run } = project(t);
     const works = `${TRY_START} await sleep(500); await node.stop();`;
-    const production = { NODE_ENV: 'production', HOLDFAST_DISCOVER: 'local' };
+    const production = { NODE_ENV: 'production', ...IN_PROJECT };
     assert.equal(await run('await node.machine(own).propose(1);', production), '');
     for (const VERSION of [2, 1]) assert.equal(await run(works, { ...production, VERSION }), '');
     await run(`await registry.put('a', ''); ${works}`, { VERSION: 2 });
     assert.match(await run(works), /cannot use the data in .* delete that folder/);
   });
 
-  test('[SERVICE-11] an empty store follows restore and create', async (t) => {
+  test('[SERVICE-11] an empty store follows restore', async (t) => {
     const { run, cwd } = project(t);
     const counts = "console.log(await registry.increment('n').catch(({ message }) => message));";
     assert.equal(await run(counts, { HOLDFAST_BACKUPS: 'backups' }), '1');
     const file = readdirSync(join(cwd, 'backups')).find((name) => name.includes('final'));
-    const strict = { HOLDFAST_DATA: 'new', HOLDFAST_CREATE: 'false' };
-    assert.match(await run(`${counts} node.stop();`, strict), /allows no new store/);
-    const unmounted = { ...strict, HOLDFAST_BACKUPS: 'backups' };
-    assert.match(await run(`${counts} node.stop();`, unmounted), /allows no new store/);
     const restores = { HOLDFAST_DATA: 'new', HOLDFAST_RESTORE: `backups/${file}` };
     assert.equal(await run(counts, restores), '2');
-    assert.equal(await run(counts, { ...strict, ...restores }), '3');
+    assert.equal(await run(counts, restores), '3');
   });
 });
 
@@ -341,10 +344,15 @@ describe('the end of a process of a service', { concurrency: 2 }, () => {
 
   test('[SERVICE-4] a client follows replicas that have begun again, and exits', async (t) => {
     const { start } = project(t);
-    const [address] = await freeAddresses(1);
+    const [address = ''] = await freeAddresses(1);
+    const deploy = async () => {
+      const replica = start(SERVER, { ...LONE_REPLICA, HOLDFAST_DISCOVER: address });
+      await runInit({ discover: address, cluster: 'shop' });
+      return replica;
+    };
     const early = start(SERVER, { HOLDFAST_ENDPOINTS: address });
     await until('it waits', () => early.seen.err.includes('the start of shop waits'));
-    const first = start(SERVER, { HOLDFAST_DISCOVER: address });
+    const first = await deploy();
     await early.prints('ready');
     const client = start(
       `const token = () => registry.withLock('a', (lock) => lock.token);
@@ -357,7 +365,7 @@ describe('the end of a process of a service', { concurrency: 2 }, () => {
     );
     await client.prints('ready');
     await first.kill();
-    start(SERVER, { HOLDFAST_DISCOVER: address });
+    await deploy();
     await client.prints('grows true');
     await until('its end', () => client.seen.hasEnded);
   });

@@ -17,8 +17,10 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LevelLogStore } from '../../adapters/level/index.ts';
 import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
-import { backendOf } from '../../src/embed/service/backends.ts';
-import { withVariables } from '../../src/embed/service/variables.ts';
+import { thisHost } from '../../src/embed/setup/host.ts';
+import { resolveSetup } from '../../src/embed/setup/resolve.ts';
+import { backendOf } from '../../src/embed/backends/backend-of.ts';
+import { withVariables } from '../../src/embed/setup/variables.ts';
 import type { LogStore, ServiceOptions } from '../../src/index.ts';
 import { FileMedium } from '../../src/log-store/file/file-medium.ts';
 import { whileOpen } from '../../src/log-store/fill/fill-store.ts';
@@ -105,12 +107,12 @@ test('[SWAP-1] a function needs a copy of existing data, and then excludes other
   const from = new FileLogStore({ path: shop.data });
   await copyLogStore(from, custom(join(shop.data, 'custom-store')));
   await from.destroy();
-  await assert.rejects(shop.process().prepare(0), /give it the same option `store`/);
+  await assert.rejects(shop.process().prepare(true), /give it the same option `store`/);
   assert.equal(await shop.kindFor(shop.process(custom)), 'mine');
   for (const name of ['file', undefined] as const)
     await assert.rejects(shop.process(name).check(), /a mine store/);
-  await assert.rejects(shop.process(another).prepare(0), /copy them/);
-  await assert.rejects(shop.process(() => assert.fail('oops')).prepare(0), /threw: oops/);
+  await assert.rejects(shop.process(another).prepare(true), /copy them/);
+  await assert.rejects(shop.process(() => assert.fail('oops')).prepare(true), /threw: oops/);
 
   await assert.rejects(opens(new FileLogStore({ path: join(shop.data, 'holdfast-log') })));
   rmSync(join(shop.data, 'holdfast-log'));
@@ -138,7 +140,7 @@ test('[SWAP-4] a relative path that leads elsewhere fails, and its remedy works'
   assert.deepEqual(store, { kind: 'level', path: '../one/db', relativePath: 'db' });
   const error = /leads to .*two.db, which is empty, .* were in .*one.db. Write `store: 'level'`/;
   await assert.rejects(shop.process(second).check(), error);
-  await assert.rejects(shop.process(second).prepare(0), error);
+  await assert.rejects(shop.process(second).prepare(true), error);
   assert.equal(await shop.kindFor(shop.process()), 'level');
   assert.equal(shop.log(), '');
 
@@ -161,24 +163,28 @@ test('[SWAP-4] a linked store is the same, and a copied project has its own', as
 });
 
 for (const make of [custom, (path: string) => new LevelLogStore({ path })]) {
-  test(`[SWAP-4] a different or deleted ${make('a').kind} store gives a warning`, async (t) => {
+  test(`[SWAP-4] an empty or deleted ${make('a').kind} store is rejected`, async (t) => {
     const shop = new Directory(t);
     const path = join(shop.root, 'own');
     await shop.write();
-    await shop.write(make(path), 'other data');
-    assert.match(shop.log(), /^warn: .*which is empty. Other data remain in the file store/);
+    await assert.rejects(shop.process(make(path)).prepare(true), /empty, .* in the file store/);
+    assert.equal(await shop.kindFor(shop.process()), 'file');
+
+    await copyLogStore(new FileLogStore({ path: shop.data }), make(path));
+    await shop.kindFor(shop.process(make(path)));
+    assert.match(shop.log(), /^warn: .*Other data remain in the file store/);
     await shop.kindFor(shop.process(make(path)));
     assert.equal(shop.log(), '');
     rmSync(path, { recursive: true });
-    await shop.process(make(path)).prepare(0);
-    assert.match(shop.log(), /^warn: .* is missing or empty/);
+    await assert.rejects(shop.process(make(path)).prepare(true), / is missing or empty/);
   });
 }
 
 test("[SWAP-4] a name takes an instance's data, and not those from before it", async (t) => {
   const shop = new Directory(t);
   await shop.write();
-  await shop.write(new SqliteLogStore({ path: join(shop.root, 'a.db') }), 'newer data');
+  await opens(another(shop.root));
+  await shop.write(another(shop.root), 'newer data');
   await assert.rejects(shop.process('file').check(), /last used the sqlite .* has earlier data/);
   assert.equal(await shop.kindFor(shop.process('level')), 'level');
   assert.match(shop.log(), /was not in use, and is now in/);
@@ -197,53 +203,49 @@ test('[SWAP-4] a process without the instance fails while its store is missing',
 
 test('[SWAP-4] a name fails if a node has run on a store that is not recorded', async (t) => {
   const shop = new Directory(t);
-  const later = Date.now() + 3_600_000;
   const remedy = /once with its former instance/;
-  await assert.rejects(shop.process('level').check(later), remedy);
+  await assert.rejects(shop.process('level').check(true), remedy);
   await new Directory(t).write(another(shop.data));
   await assert.rejects(shop.process('level').prepare(), remedy, 'as a replica');
   await opens(new FileLogStore({ path: join(shop.data, 'holdfast-log') }));
-  await assert.rejects(shop.process('level').prepare(later), remedy);
-  await assert.rejects(shop.process('level').prepare(Date.now()), remedy, 'a script ran last');
-  await shop.process().prepare(later);
-  assert.match(shop.log(), /^warn: the dates of the files in ROOT.data suggest/);
-  await assert.rejects(shop.process('level').prepare(later), /: holdfast-store.json, a.db\*$/);
+  await assert.rejects(shop.process('level').prepare(true), remedy);
+  await shop.process().prepare(true);
+  await assert.rejects(shop.process('level').prepare(true), /: holdfast-store.json, a.db\*$/);
   for (const name of readdirSync(shop.data).filter((one) => one !== 'holdfast-log'))
     renameSync(join(shop.data, name), join(shop.root, name));
   assert.equal((await shop.process('level').prepare()).kind, 'level');
   assert.match(shop.log(), /^info: .* begins with only the data in the file store ROOT.data/);
 });
 
-test('[SWAP-4] the dates of files cause a warning, and no error', async (t) => {
+test('[SWAP-4] a folder without a record opens its store', async (t) => {
   const shop = new Directory(t);
   await shop.write();
   rmSync(join(shop.data, 'holdfast-store.json'));
-  const later = Date.now() + 3_600_000;
-  await shop.process('level').check(later);
-  await shop.process('level').prepare(later);
-  assert.match(shop.log(), /^warn: the dates of the files in ROOT.data suggest/);
+  await shop.process('level').check(true);
+  await shop.process('level').prepare(true);
   assert.equal(await shop.kindFor(shop.process()), 'level');
 });
 
-test('[SWAP-4] a script does not hide the traces of an instance from a later name', async (t) => {
+test('[SWAP-4] neither a script nor a name hides an instance that is not recorded', async (t) => {
   const shop = new Directory(t);
   const instance = another(shop.root);
   await shop.write(instance);
   rmSync(join(shop.data, 'holdfast-store.json'));
-  await opens(await shop.process().prepare(Date.now()));
-  await assert.rejects(shop.process('level').check(Date.now()), /once with its former instance/);
+  for (const name of [undefined, 'level'] as const)
+    await assert.rejects(shop.process(name).prepare(true), /once with its former instance/);
   await shop.kindFor(shop.process(instance));
   for (const name of ['level', 'file'] as const)
     assert.equal(await shop.kindFor(shop.process(name)), name);
 });
 
-test('[SWAP-4] a named store that was deleted gives a warning, and no error', async (t) => {
+test('[SWAP-4] a deleted store is rejected, unless backups or replicas fill it', async (t) => {
   const shop = new Directory(t);
   await shop.write('level');
   shop.log();
   rmSync(join(shop.data, 'level'), { recursive: true });
-  assert.equal((await shop.process('level').prepare(Date.now())).kind, 'level');
-  assert.match(shop.log(), /^warn: the last store of ROOT.data is missing/);
+  await assert.rejects(shop.process('level').prepare(true), /its store is missing or empty/);
+  for (const start of [{ hasBackups: true }, { isReplica: true }])
+    assert.equal((await shop.process('level', shop.data, start).prepare(true)).kind, 'level');
 });
 
 test("[SWAP-4] an instance at a name's own path follows its data", async (t) => {
@@ -267,42 +269,39 @@ test('[SWAP-4] the data directory may be the path of an instance', async (t) => 
   ]);
 });
 
-test('[SWAP-1] [SWAP-4] a test gets a temporary folder, or a warning', () => {
-  const warnings: string[] = [];
-  const inTest = (store: ServiceOptions['store']) =>
-    withVariables({ store }, { NODE_ENV: 'test' }, (text) => warnings.push(text));
+test('[SWAP-1] a test gets a temporary folder', () => {
   for (const store of ['sqlite', custom] as const)
-    assert.match(inTest(store).data!, /holdfast-test-/);
-  assert.equal(warnings.length, 0);
-  inTest(new FileLogStore({ path: 'development' }));
-  assert.match(warnings.join(), /this test reads and changes the data in .*development/);
+    assert.match(withVariables({ store }, { NODE_ENV: 'test' }).data!, /holdfast-test-/);
 });
 
-const lineOf = (options: ServiceOptions) =>
-  backendOf('shop', { discover: ['a:1'], data: 'shop', ...options }, new NodeLogger(), true)
-    .description;
+function lineOf(options: ServiceOptions): string {
+  const context = { service: 'shop', host: thisHost(), log: new NodeLogger() };
+  const setup = resolveSetup({ discover: ['a:1'], data: 'shop', ...options }, context);
+  return backendOf(setup, context.log).description;
+}
 
-test('[SWAP-5] a replica on a disk says whether it recovers a lost majority', () => {
-  assert.match(lineOf({ store: 'level' }), /shop \(level\). It does not .*HOLDFAST_EPHEMERAL=true/);
-  assert.match(lineOf({ ephemeral: true }), /It recovers .*HOLDFAST_EPHEMERAL/);
-  assert.match(lineOf({ ephemeral: true, create: false }), /does not .*HOLDFAST_CREATE/);
-  assert.match(lineOf({ ephemeral: true, manualRecovery: true }), /does not .*_MANUAL_RECOVERY/);
+test('[DURABLE-1] a replica says where its data are, and needs a disk', () => {
+  assert.match(lineOf({ store: 'level' }), /with its data in .*shop \(level\)$/);
+  assert.match(lineOf({ mayLoseData: true }), /with its data in .*shop/);
+  assert.match(lineOf({ data: undefined, mayLoseData: true }), /with its data in memory$/);
+  assert.throws(() => lineOf({ data: undefined }), /set HOLDFAST_DATA.*HOLDFAST_MAY_LOSE_DATA/);
   assert.throws(() => lineOf({ data: undefined, store: 'level' }), /set HOLDFAST_DATA/);
   assert.throws(() => lineOf({ store: 'leveldb' as never }), /did you mean 'level'/);
 });
 
-test("[SWAP-6] SQLite follows a link, and warns that ':memory:' is a file", async (t) => {
+test("[SWAP-6] SQLite follows a link, and opens ':memory:' only as './:memory:'", async (t) => {
   const shop = new Directory(t);
   symlinkSync('volume/shop.db', join(shop.root, 'link.db'));
   await shop.write(new SqliteLogStore({ path: join(shop.root, 'link.db') }));
   for (const name of ['link.db', 'volume/shop.db']) {
     await shop.kindFor(shop.process(new SqliteLogStore({ path: join(shop.root, name) })));
   }
-  const inMemory = () => inFolder(shop.root, () => new SqliteLogStore({ path: ':memory:' }));
-  const { mock } = t.mock.method(process, 'emitWarning', () => undefined);
-  await shop.write(inMemory());
-  assert.equal(existsSync(join(shop.root, ':memory:')), true);
-  await shop.kindFor(shop.process(inMemory()));
-  assert.equal(mock.callCount(), 1);
-  assert.match(String(mock.calls[0]!.arguments[0]), /use MemoryLogStore/);
+  const storeAt = (path: string) => inFolder(shop.root, () => new SqliteLogStore({ path }));
+  const rejection = { code: 'invalid-argument', message: /use MemoryLogStore.*'\.\/:memory:'/ };
+  assert.throws(() => storeAt(':memory:'), rejection);
+  assert.equal(existsSync(join(shop.root, ':memory:')), false);
+  rmSync(shop.data, { recursive: true });
+  await shop.write(new SqliteLogStore({ path: join(shop.root, ':memory:') }));
+  assert.throws(() => storeAt(':memory:'), rejection);
+  await shop.kindFor(shop.process(storeAt('./:memory:')));
 });

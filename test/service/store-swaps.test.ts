@@ -109,6 +109,7 @@ test('[SWAP-2] three replicas change their store in a rolling deploy under load'
       HOLDFAST_STORE: store,
     });
   const replicas = [0, 1, 2].map((at) => start(at));
+  await project.init(endpoints);
   await project.untilWriting(replicas);
   for (const store of TOUR.slice(0, IS_FULL ? 3 : 1)) {
     for (const [at, old] of replicas.entries()) {
@@ -130,13 +131,13 @@ test('[SWAP-1] only a used driver is loaded, and a missing one is named', async 
   project.write('hook.mjs', hook);
   const args = ['--no-warnings', '--loader', './hook.mjs', SHOP];
   await outputOf(project, args);
-  const output = await outputOf(project, args, { HOLDFAST_STORE: 'level' });
-  assert.match(output, /has no effect: .* needs a driver: run `npm install classic-level@3`/);
+  const output = await outputOf(project, args, { HOLDFAST_STORE: 'level' }, 1);
+  assert.match(output, /needs a driver: run `npm install classic-level@3`/);
   const naming = "await Holdfast.service('shop', { store: 'level' }).start();";
   project.write('naming.mjs', `${IMPORT}\n${naming}`);
   const failed = await outputOf(project, [...args.slice(0, -1), 'naming.mjs'], {}, 1);
   assert.match(failed, /needs a driver: run `npm install classic-level@3`/);
-  assert.equal(reportIn(await outputOf(project, args)).run, 3);
+  assert.equal(reportIn(await outputOf(project, args)).run, 2);
   const moved = await outputOf(project, [SHOP], { HOLDFAST_STORE: 'sqlite' });
   const rolledBack = await outputOf(project, args, { HOLDFAST_STORE: 'file' }, 1);
   assert.match(rolledBack, /the data are in \S+holdfast.db, and .*npm install better-sqlite3/);
@@ -146,7 +147,7 @@ test('[SWAP-1] only a used driver is loaded, and a missing one is named', async 
   for (const error of [rolledBack, await outputOf(project, args, asReplica, 1)])
     assert.ok(error.includes(advice), error);
   await outputOf(project, [HOLDFAST, ...command!.split(' ')]);
-  assert.equal(reportIn(await outputOf(project, args)).run, 5);
+  assert.equal(reportIn(await outputOf(project, args)).run, 4);
 });
 
 test('[SWAP-4] the log, scripts and commands find the store of an instance', async () => {

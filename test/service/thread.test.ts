@@ -1,7 +1,7 @@
 /** A service whose node runs in a Worker, as its program sees it. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -9,11 +9,13 @@ import type { Worker } from 'node:worker_threads';
 import { S3Client } from '@aws-sdk/client-s3';
 import { s3Storage } from '../../adapters/s3/index.ts';
 import { DirectoryStorage } from '../../src/backups/index.ts';
-import { optionsForThread } from '../../src/embed/service/thread-start.ts';
-import { withVariables } from '../../src/embed/service/variables.ts';
+import { thisHost } from '../../src/embed/setup/host.ts';
+import { resolveSetup } from '../../src/embed/setup/resolve.ts';
+import { copyable } from '../../src/embed/thread/service-thread.ts';
 import { holderFolder } from '../../src/log-store/lock/holder-file.ts';
 import { connect, defineStateMachine, FileLogStore, Holdfast, ofType } from '../../src/index.ts';
 import type { HoldfastService, ServiceOptions } from '../../src/index.ts';
+import { runInit } from '../support/init.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { Project, prints, until } from './one-machine/project.ts';
 
@@ -24,6 +26,7 @@ const PRELUDE = `import { Holdfast } from '${ENTRY}';
   const sessionTtl = process.env.SESSION_TTL ?? '15s';
   const node = Holdfast.service('shop', { registry: { requestTimeout: '1m', sessionTtl } });`;
 const THREAD = { HOLDFAST_THREAD: 'true' };
+const IN_MEMORY = { HOLDFAST_MAY_LOSE_DATA: 'true' };
 let count = 0;
 
 function services(t: TestContext) {
@@ -54,7 +57,8 @@ for (const store of ['file', 'sqlite', 'level'] as const) {
     await node.start();
     await queue.add('mail');
     assert.equal(await done, 'mail');
-    const events = node.registry.watch({ prefix: 'count', from: 1 })[Symbol.asyncIterator]();
+    const { modRevision: from } = await node.registry.put('before', '');
+    const events = node.registry.watch({ prefix: 'count', from })[Symbol.asyncIterator]();
     await node.registry.withLock('lock', () => node.registry.increment('count'));
     assert.equal((await events.next()).done, false);
     const { signal } = (await node.leaderships().next()).value;
@@ -112,8 +116,9 @@ test("[SERVICE-80] the metrics of the process include the program's thread", asy
 test('[SERVICE-80] a replica has a thread too, and reads locally', async (t) => {
   const { service } = services(t);
   const [listen] = await freeAddresses(1);
-  const node = service({ discover: [listen!], listen: listen!, data: undefined, secret: SECRET });
-  await node.start();
+  const replica = { discover: [listen!], secret: SECRET };
+  const node = service({ ...replica, listen: listen!, voters: 1 });
+  await Promise.all([node.start(), runInit({ ...replica, cluster: node.name })]);
   await node.registry.put('key', 'value');
   assert.equal((await node.registry.get('key', { consistency: 'local' }))?.text(), 'value');
   await node.stop({ handOver: 0 });
@@ -152,11 +157,16 @@ test('[SERVICE-82] what cannot cross to a thread is rejected by name', async (t)
   }
 });
 
+function crossing(backups: ServiceOptions['backups']) {
+  const context = { service: 'shop', host: thisHost(), log: undefined };
+  return copyable(resolveSetup({ discover: 'local', backups }, context) as never).backups!.storage;
+}
+
 test('[SERVICE-82] a storage in S3 crosses as its address, unless it has its own client', () => {
   const address = 's3://bucket/shop';
-  assert.deepEqual(optionsForThread({ backups: s3Storage(address) }), { backups: address });
+  assert.equal(crossing(s3Storage(address)), address);
   const backups = s3Storage(address, new S3Client({ region: 'us-east-1' }));
-  assert.throws(() => optionsForThread({ backups }), /the option `backups`/);
+  assert.throws(() => crossing(backups), /the option `backups`/);
 });
 
 test('[SERVICE-81] a program that hangs gives its leadership away', async () => {
@@ -174,8 +184,9 @@ test('[SERVICE-81] a program that hangs gives its leadership away', async () => 
   const endpoints = await freeAddresses(3);
   const all = endpoints.map((HOLDFAST_LISTEN) => {
     const place = { HOLDFAST_DISCOVER: endpoints.join(), HOLDFAST_LISTEN };
-    return project.start(['leads.mjs'], { ...place, ...THREAD });
+    return project.start(['leads.mjs'], { ...place, ...THREAD, ...IN_MEMORY });
   });
+  await project.init(endpoints);
   const leader = await until('a leader of three', () =>
     all.find(({ output }) => output.includes('hangs')),
   );
@@ -184,14 +195,6 @@ test('[SERVICE-81] a program that hangs gives its leadership away', async () => 
     () => `another leads: ${all.map(({ output }) => output).join('\n')}`,
     () => all.some((one) => one !== leader && /^leads$/m.test(one.output)),
   );
-});
-
-test('[SERVICE-82] the option overrides the variable, and an invalid value only warns', () => {
-  const warnings: string[] = [];
-  const threadOf = (HOLDFAST_THREAD: string, options = {}) =>
-    withVariables(options, { HOLDFAST_THREAD }, (text) => warnings.push(text)).thread;
-  assert.deepEqual([threadOf('true'), threadOf('true', { thread: false })], [true, false]);
-  assert.deepEqual([threadOf('4'), warnings.length], [undefined, 1]);
 });
 
 test('[SERVICE-81] a script exits by itself, and its blocked thread loses its lock', async () => {
@@ -268,9 +271,10 @@ test('[SERVICE-80] a rolling deploy of replicas turns the thread on and off', as
   const endpoints = await freeAddresses(4);
   const start = (at: number, variables = {}) => {
     const place = { HOLDFAST_DISCOVER: endpoints.join(), HOLDFAST_LISTEN: endpoints[at % 4] };
-    return project.start(undefined, { ...place, ...variables });
+    return project.start(undefined, { ...place, ...IN_MEMORY, ...variables });
   };
   const running = [0, 1, 2].map((at) => start(at));
+  await project.init(endpoints);
   await project.untilWriting(running);
   for (let at = 3; at < 9; at++) {
     running.push(start(at, at < 6 ? THREAD : {}));
@@ -280,4 +284,19 @@ test('[SERVICE-80] a rolling deploy of replicas turns the thread on and off', as
     assert.equal(await old.ended, 0, old.output);
   }
   await project.check(running, () => connect({ endpoints, secret: SECRET, requestTimeout: '1m' }));
+});
+
+const preload = (name: string) => `import { isMainThread } from 'node:worker_threads';
+  import { appendFileSync } from 'node:fs';
+  if (!isMainThread) appendFileSync('events', '${name} ');`;
+
+test('[SERVICE-83] the Worker has the options of Node.js, also from NODE_OPTIONS', async () => {
+  await using project = new Project();
+  project.write('flag.mjs', preload('flag'));
+  project.write('variable.mjs', preload('variable'));
+  const program = `${PRELUDE} console.log('count', String(await node.registry.increment('n')));`;
+  const args = ['--import', './flag.mjs', '--input-type=module', '-e', program];
+  const child = project.start(args, { ...THREAD, NODE_OPTIONS: '--import ./variable.mjs' });
+  await prints(child, /^count 1$/m);
+  assert.equal(readFileSync(join(project.path, 'events'), 'utf8'), 'variable flag ');
 });

@@ -73,7 +73,7 @@ describe('a restart in development', { concurrency: 2 }, () => {
     assert.ok(Number(await server.ended) > 128, server.output);
 
     project.write('server.mjs', serverOf(2));
-    const variables = { NODE_ENV: 'production', HOLDFAST_DISCOVER: 'local' };
+    const variables = { NODE_ENV: 'production', ...project.oneMachine() };
     const inProduction = project.start(['server.mjs'], variables);
     await prints(inProduction, /version 2 runs attempt 1/);
     inProduction.kill('SIGUSR2');

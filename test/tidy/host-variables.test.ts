@@ -9,5 +9,5 @@ test("only the description of the host reads NODE_ENV and the platforms' variabl
   const readers = sourceFiles()
     .filter(({ path, code }) => /^(src|adapters)\//.test(path) && READ.test(code.join('\n')))
     .map(({ path }) => path);
-  assert.deepEqual(readers.toSorted(), ['src/embed/host.ts', 'src/embed/platforms.ts']);
+  assert.deepEqual(readers.toSorted(), ['src/embed/setup/host.ts', 'src/embed/setup/platforms.ts']);
 });

@@ -28,7 +28,7 @@ const NUMBERED = /(?:[lL]evel|(?<!WITH|WITHOUT)_LEVEL)(?::| =| \?\?) [1-9]/;
 const NEGOTIATION: Readonly<Record<string, number>> = {
   'src/cli/commands/level.ts': 1,
   'src/client/jobs/worked-queue.ts': 1,
-  'src/embed/service/local-host.ts': 1,
+  'src/embed/backends/one-machine/local-host.ts': 1,
   'src/node/autopilot/autopilot.ts': 1,
   'src/node/members/cluster-level.ts': 9,
   'src/node/members/peer-admission.ts': 1,

@@ -82,6 +82,8 @@ const KEPT_STRINGS: Readonly<Record<string, RegExp>> = {
   // Rejections by `apply`, which replicas of all releases must compute alike.
   'src/registry/commands/machines.ts': /^ is in force$/,
   'src/registry/store/dedup-window.ts': /^unacknowledged answers /,
+  // The name of a time zone.
+  'src/machine/time-zones.ts': /Tell_City/,
   // The mark of a stored record.
   'src/node/bootstrap/bootstrap-agreement.ts': /^founding $/,
   // The usual text of `ECONNREFUSED`.

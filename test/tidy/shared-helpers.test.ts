@@ -30,9 +30,8 @@ test('no test polls without a deadline', () => {
   const allowed = [
     // A store that stalls until the test lets it go on.
     'test/etcd/lagging-follower.test.ts',
-    // The loops are in the text of programs.
+    // The loop is in the text of a program.
     'test/process/descriptors.test.ts',
-    'test/process/warnings.test.ts',
   ];
   assert.deepEqual(filesWith(loop).toSorted(), allowed, 'use test/support/until.ts');
 });

@@ -59,16 +59,11 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/server/auth/auth-tokens.ts': 'randomBytes',
     'src/server/auth/client-login.ts': 'randomBytes',
   },
-  'simulated services may create a store at any date': {
-    'src/embed/service/local-start.ts': 'dateNow',
-  },
   'the simulated store replaces the id': { 'src/embed/restore.ts': 'randomUUID' },
+  'a simulated holder has no port': { 'src/wire/port-key.ts': 'randomBytes' },
   'simulated clients log in with tokens, not with passwords': {
     'src/server/auth/password-cache.ts': 'randomBytes performance.now',
     'src/wire/password-proof.ts': 'randomBytes',
-  },
-  'simulated programs with a Worker handle no effects': {
-    'src/embed/thread/handler-watch.ts': 'systemTimers machineClock systemTimers',
   },
   'it dates lines of the log, which no simulated code reads': {
     'src/node/runtime/node-logger.ts': 'dateNow',
@@ -81,10 +76,7 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/server/connections/socket-client.ts': 'setImmediate',
     'src/server/requests/query-backpressure.ts': 'machineClock machineClock',
     'src/transport/tcp/peer-verifier.ts': 'dateNow',
-    'src/transport/tcp/renewable-tls.ts': 'dateNow',
-    'src/transport/tcp/tls-defects.ts': 'dateNow dateNow',
     'src/wire/certificate-trust.ts': 'dateNow dateNow dateNow setTimeout randomBytes',
-    'src/wire/client-defects.ts': 'dateNow',
     'src/wire/failure-text.ts': 'dateNow',
     'src/wire/host-lookup.ts': 'systemTimers',
     'src/wire/join-token.ts': 'dateNow',

@@ -81,8 +81,8 @@ function ruleOf(work: () => unknown): WireRule | undefined {
   }
 }
 
-test('[NET-1] frames survive any cutting of the stream into pieces', () => {
-  fc.assert(
+test('[NET-1] frames survive any cutting of the stream into pieces', async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyParts, { maxLength: 6 }),
       fc.array(fc.nat(20_000), { maxLength: 12 }),
@@ -242,8 +242,8 @@ test('[NET-29] a frame takes memory as it arrives, whatever size its header clai
   }
 });
 
-test('[NET-4] garbage is rejected as such once a header has come', () => {
-  fc.assert(
+test('[NET-4] garbage is rejected as such once a header has come', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: FRAME_HEADER_BYTES, maxLength: 99 }), (garbage) => {
       assert.equal(
         ruleOf(() => decodeAll([garbage])),

@@ -5,6 +5,7 @@ import {
   FieldWriter,
   HoldfastError,
   MalformedBytesError,
+  NEWEST_LEVEL,
 } from '../../src/base/index.ts';
 import {
   CLIENT_PROTOCOL_VERSION,
@@ -74,10 +75,8 @@ test('[NET-7] a foreign protocol is detected at the first byte that differs', ()
 
 test('[LEVEL-3] the highest version that both sides know is spoken', () => {
   const hello = { streamKind: 'peer', payload: PAYLOAD } as const;
-  const spoken = [3, 4, 5, 400].map(
-    (version) => read([encodeHello({ ...hello, version })]).version,
-  );
-  assert.deepEqual(spoken, [3, 4, 4, 4]);
+  const spoken = [4, 5, 400].map((version) => read([encodeHello({ ...hello, version })]).version);
+  assert.deepEqual(spoken, [4, 4, 4]);
   const reply = { type: 'accepted', payload: PAYLOAD } as const;
   for (const version of [3, 4]) {
     const opening = read([encodeHelloReply({ streamKind: 'peer', version }, reply)], 'helloReply');
@@ -88,12 +87,12 @@ test('[LEVEL-3] the highest version that both sides know is spoken', () => {
 test('[NET-7] wrong versions and unknown stream kinds are rejected', () => {
   const hello = { streamKind: 'peer', version: PROTOCOL_VERSION, payload: PAYLOAD } as const;
   const older = encodeHello({ ...hello, version: 2 });
-  assertBroken(older, 'wrong-version', /version 2, supported are 3 to 4/);
+  assertBroken(older, 'wrong-version', /before 0\.8\.0/);
   const beyond = encodeHelloReply(
     { streamKind: 'peer', version: 5 },
     { type: 'accepted', payload: PAYLOAD },
   );
-  assert.throws(() => read([beyond], 'helloReply'), /version 5, supported are 3 to 4/);
+  assert.throws(() => read([beyond], 'helloReply'), /version 5, supported is 4/);
   const unknown = encodeHello(hello).slice();
   unknown[6] = 9;
   assertBroken(unknown, 'unknown-stream-kind', /9/);
@@ -122,50 +121,54 @@ test('[NET-7] replies are read back: accepted with a payload, rejected with a re
   assert.throws(() => decodeHelloReply(new Uint8Array(0)), MalformedBytesError);
 });
 
-test("[NET-23] a client's hello and its welcome are read back, in every version", () => {
+test("[NET-23] a client's hello and its welcome are read back", () => {
   const names = { nodeId: 'a', clusterName: 'c', clusterId: 'x', leaderAddress: '[::1]:7400' };
-  for (const [version, clientProtocolVersion] of [
-    [3, 5],
-    [4, 6],
-  ] as const) {
-    const hello = { clientProtocolVersion, clusterName: 'häuser' };
-    assert.deepEqual(decodeClientHello(encodeClientHello(hello, version), version), hello);
-    const welcome = { ...names, clientProtocolVersion };
-    const bytes = encodeClientWelcome(welcome, version);
-    assert.deepEqual(decodeClientWelcome(bytes, version), welcome);
-  }
-  const first = encodeClientWelcome({ ...names, clientProtocolVersion: 5 }, 3);
-  for (let end = 0; end < first.length; end++) {
-    assert.throws(() => decodeClientWelcome(first.subarray(0, end), 3), MalformedBytesError);
-  }
+  const hello = { clientProtocolVersion: 6, newestLevel: 7, clusterName: 'häuser' };
+  assert.deepEqual(decodeClientHello(encodeClientHello(hello)), hello);
+  assert.deepEqual(decodeClientWelcome(encodeClientWelcome(names)), names);
+  const other = new FieldWriter().number(1, CLIENT_PROTOCOL_VERSION + 1).finish();
+  assert.throws(() => decodeClientWelcome(other), MalformedBytesError);
 });
 
-test('[WHO-4] a hello names the program of the client, which older releases leave out', () => {
-  const plain = { clientProtocolVersion: CLIENT_PROTOCOL_VERSION, clusterName: 'c' };
+test('[WHO-4] a hello names the program of the client', () => {
+  const plain = {
+    clientProtocolVersion: CLIENT_PROTOCOL_VERSION,
+    newestLevel: NEWEST_LEVEL,
+    clusterName: 'c',
+  };
   const program = { name: '夜間\nバッチ', host: 'web-1', pid: 17 };
   const understood = decodeClientHello(encodeClientHello({ ...plain, program }));
   assert.deepEqual(understood, { ...plain, program: { ...program, name: '夜間\\nバッチ' } });
   assert.deepEqual(decodeClientHello(encodeClientHello(plain)), plain);
-  const first = { clientProtocolVersion: 5, clusterName: 'c' };
-  assert.deepEqual(decodeClientHello(encodeClientHello({ ...first, program }, 3), 3), first);
-  // An older node reads the fields that it knows, and skips the others.
-  const older = new FieldReader(encodeClientHello({ ...plain, program }));
-  assert.deepEqual([older.number(1), older.text(2)], [CLIENT_PROTOCOL_VERSION, 'c']);
 });
 
-test('[LEVEL-3] a client that knows more is spoken to in the highest version known here', () => {
-  const hello = { clientProtocolVersion: CLIENT_PROTOCOL_VERSION + 3, clusterName: 'mine' };
+test('[API-902] a hello asks for the fields of errors, which 0.8.0 strips otherwise', () => {
+  const hello = { clientProtocolVersion: 6, newestLevel: 7, clusterName: 'c' };
+  assert.equal(new FieldReader(encodeClientHello(hello)).number(6), 1);
+});
+
+test('[LEVEL-3] a client that knows more is accepted', () => {
+  const hello = {
+    clientProtocolVersion: CLIENT_PROTOCOL_VERSION + 3,
+    newestLevel: NEWEST_LEVEL,
+    clusterName: 'mine',
+  };
   const more = new FieldWriter().text(999, 'of a later release').finish();
-  const understood = decodeClientHello(concat([encodeClientHello(hello, 4), more]), 4);
-  assert.deepEqual(understood, { ...hello, clientProtocolVersion: CLIENT_PROTOCOL_VERSION });
+  const understood = decodeClientHello(concat([encodeClientHello(hello), more]));
+  assert.deepEqual(understood, hello);
+  assert.equal(checkClient(understood, 'mine'), undefined);
 });
 
 test('[NET-23] a client of another cluster or version is rejected, one naming none is not', () => {
-  const hello = { clientProtocolVersion: CLIENT_PROTOCOL_VERSION, clusterName: 'mine' };
+  const hello = {
+    clientProtocolVersion: CLIENT_PROTOCOL_VERSION,
+    newestLevel: NEWEST_LEVEL,
+    clusterName: 'mine',
+  };
   assert.equal(checkClient(hello, 'mine'), undefined);
   assert.equal(checkClient({ ...hello, clusterName: '' }, 'mine'), undefined);
   assert.equal(checkClient(hello, 'other')?.code, 'wrong-cluster');
-  assert.equal(checkClient({ ...hello, clientProtocolVersion: 9 }, 'mine')?.code, 'wrong-version');
+  assert.equal(checkClient({ ...hello, clientProtocolVersion: 5 }, 'mine')?.code, 'wrong-version');
 });
 
 test('[NET-28] addresses are read and written, IPv6 in brackets', () => {

@@ -11,33 +11,24 @@ import {
   type PeerMessage,
 } from '../../src/transport/index.ts';
 import { decodeIdentity, encodeIdentity } from '../../src/transport/identity-codec.ts';
-import {
-  FIRST_FREE_KIND,
-  FIRST_PROTOCOL_VERSION,
-  FrameDecoder,
-  OutgoingBatch,
-  PROTOCOL_VERSION,
-  type Frame,
-} from '../../src/wire/index.ts';
+import { FIRST_FREE_KIND, FrameDecoder, OutgoingBatch, type Frame } from '../../src/wire/index.ts';
 import { concat } from './support/bytes.ts';
 import { ANY_MESSAGE, anySnapshot, FROM, TO } from './support/messages.ts';
 import { identityOf } from './support/recorder.ts';
 
 const LIMIT = 1 << 24;
 
-/** Release 0.1.0 rejects unknown fields, so such fields are neither sent to it nor read from it. */
-const FIRST = { from: FROM, to: TO, version: FIRST_PROTOCOL_VERSION };
-const NEWEST = { from: FROM, to: TO, version: PROTOCOL_VERSION };
+const ENVELOPE = { from: FROM, to: TO };
 
-function chunksOf(message: PeerMessage, version = FIRST_PROTOCOL_VERSION): Uint8Array[] {
+function chunksOf(message: PeerMessage): Uint8Array[] {
   const batch = new OutgoingBatch(LIMIT);
-  assert.ok(encodePeerMessage(batch, message, version) > 0);
+  assert.ok(encodePeerMessage(batch, message) > 0);
   return batch.take();
 }
 
-function frameOf(message: PeerMessage, version?: number): Frame {
+function frameOf(message: PeerMessage): Frame {
   const decoder = new FrameDecoder({ maxFrameBytes: LIMIT });
-  decoder.push(concat(chunksOf(message, version)));
+  decoder.push(concat(chunksOf(message)));
   const frame = decoder.next();
   assert.ok(frame !== undefined);
   decoder.end();
@@ -54,30 +45,28 @@ function comparable(message: PeerMessage | PeerIdentity): unknown {
 }
 
 for (const [type, anyMessage] of Object.entries(ANY_MESSAGE)) {
-  test(`[NET-8] ${type} comes out as it went in`, () => {
-    fc.assert(
+  test(`[NET-8] ${type} comes out as it went in`, async () => {
+    await fc.assert(
       fc.property(anyMessage, (message) => {
-        for (const envelope of [FIRST, NEWEST]) {
-          const decoded = decodePeerMessage(frameOf(message, envelope.version), envelope);
-          assert.deepEqual(comparable(decoded!), comparable(message));
-        }
+        const decoded = decodePeerMessage(frameOf(message), ENVELOPE);
+        assert.deepEqual(comparable(decoded!), comparable(message));
       }),
       { numRuns: 60 },
     );
   });
 
-  test(`[NET-9] a ${type} cut short, or with bytes too many, is malformed and nothing else`, () => {
-    fc.assert(
+  test(`[NET-9] a ${type} cut short, or with extra bytes, is only ever malformed`, async () => {
+    await fc.assert(
       fc.property(anyMessage, fc.nat(), (message, at) => {
         const frame = frameOf(message);
         const cut = { ...frame, head: frame.head.subarray(0, at % (frame.head.length + 1)) };
         decodeOrMalformed(cut);
         if (frame.tail.length > 0) {
           const tail = frame.tail.subarray(0, at % frame.tail.length);
-          assert.throws(() => decodePeerMessage({ ...frame, tail }, FIRST), MalformedBytesError);
+          assert.throws(() => decodePeerMessage({ ...frame, tail }, ENVELOPE), MalformedBytesError);
         }
         const long = { ...frame, tail: concat([frame.tail, Uint8Array.of(1)]) };
-        assert.throws(() => decodePeerMessage(long, FIRST), MalformedBytesError);
+        assert.throws(() => decodePeerMessage(long, ENVELOPE), MalformedBytesError);
       }),
       { numRuns: 40 },
     );
@@ -86,15 +75,14 @@ for (const [type, anyMessage] of Object.entries(ANY_MESSAGE)) {
 
 function decodeOrMalformed(frame: Frame): void {
   try {
-    decodePeerMessage(frame, FIRST);
-    decodePeerMessage(frame, NEWEST);
+    decodePeerMessage(frame, ENVELOPE);
   } catch (error) {
     assert.ok(error instanceof MalformedBytesError, String(error));
   }
 }
 
-test('[NET-9] arbitrary bytes under any kind are malformed or a message', () => {
-  fc.assert(
+test('[NET-9] arbitrary bytes under any kind are malformed or a message', async () => {
+  await fc.assert(
     fc.property(fc.nat(255), fc.uint8Array(), fc.uint8Array(), (kind, head, tail) => {
       decodeOrMalformed({ kind, head, tail });
     }),
@@ -119,14 +107,14 @@ test('[NET-10] a flipped bit in an entry on its way is detected', () => {
   for (let bit = 0; bit < frame.tail.length * 8; bit++) {
     const tail = frame.tail.slice();
     tail[bit >> 3]! ^= 1 << (bit & 7);
-    assert.throws(() => decodePeerMessage({ ...frame, tail }, FIRST), MalformedBytesError);
+    assert.throws(() => decodePeerMessage({ ...frame, tail }, ENVELOPE), MalformedBytesError);
   }
 });
 
 test('[NET-10] entries that do not follow each other are malformed', () => {
   for (const entries of [[entryAt(12, 5)], [entryAt(11, 5), entryAt(13, 5)]]) {
     const frame = frameOf(appendOf(entries));
-    assert.throws(() => decodePeerMessage(frame, FIRST), MalformedBytesError);
+    assert.throws(() => decodePeerMessage(frame, ENVELOPE), MalformedBytesError);
   }
 });
 
@@ -142,7 +130,7 @@ test('[NET-5] entry bytes are copied once, into their record, and then sent as o
   const stream = concat(chunks);
   const decoder = new FrameDecoder({ maxFrameBytes: LIMIT });
   decoder.push(stream);
-  const decoded = decodePeerMessage(decoder.next()!, FIRST);
+  const decoded = decodePeerMessage(decoder.next()!, ENVELOPE);
   assert.ok(decoded?.type === 'appendRequest');
   assert.ok(decoded.entries.every((entry) => entry.data.buffer === stream.buffer));
 });
@@ -156,19 +144,13 @@ test('[NET-5] records from several buffers are sent as one piece per run', () =>
   assert.equal(chunks.length, 4);
 });
 
-function readFirst(bytes: Uint8Array): PeerIdentity {
-  return decodeIdentity(bytes, FIRST_PROTOCOL_VERSION);
-}
-
-test('[NET-8] an identity comes out as it went in, and is malformed when cut', () => {
-  fc.assert(
+test('[NET-8] an identity comes out as it went in, and is malformed when cut', async () => {
+  await fc.assert(
     fc.property(fc.option(anySnapshot, { nil: undefined }), fc.string(), (bootstrap, text) => {
       const identity = { ...identityOf('a'), foundingPeers: text, founding: bootstrap };
-      const bytes = encodeIdentity(identity, FIRST_PROTOCOL_VERSION);
-      assert.deepEqual(comparable(readFirst(bytes)), comparable(identity));
-      for (let end = 0; end < bytes.length; end++) {
-        assert.throws(() => readFirst(bytes.subarray(0, end)), MalformedBytesError);
-      }
+      const bytes = encodeIdentity(identity);
+      assert.deepEqual(comparable(decodeIdentity(bytes)), comparable(identity));
+      assert.throws(() => decodeIdentity(bytes.subarray(0, -1)), MalformedBytesError);
       const release = {
         release: '7.0.0',
         newestLevel: 9,
@@ -189,23 +171,20 @@ test('[NET-8] an identity comes out as it went in, and is malformed when cut', (
   );
 });
 
-test('[LEVEL-4] fields that release 0.1.0 does not know are not sent to it', () => {
+test('[NET-8] optional fields come out as they went in', () => {
   const base = { from: FROM, to: TO, term: 3 as Term };
   const applied = 7 as LogIndex;
   const log = { lastIndex: 9 as LogIndex, lastTerm: 2 as Term };
   const result = { type: 'accepted', matchIndex: 9 as LogIndex } as const;
-  const messages: [PeerMessage, field: string][] = [
-    [{ ...base, type: 'preVoteRequest', ...log, behind: true }, 'behind'],
-    [{ ...base, type: 'heartbeatResponse', round: 5, applied }, 'applied'],
-    [{ ...base, type: 'appendResponse', round: 5, prevIndex: applied, result, applied }, 'applied'],
-    [{ ...base, type: 'timeoutNowRequest', informed: true }, 'informed'],
+  const messages: PeerMessage[] = [
+    { ...base, type: 'preVoteRequest', ...log, behind: true },
+    { ...base, type: 'heartbeatResponse', round: 5, applied },
+    { ...base, type: 'appendResponse', round: 5, prevIndex: applied, result, applied },
+    { ...base, type: 'timeoutNowRequest', informed: true },
   ];
-  for (const [message, field] of messages) {
-    const newest = decodePeerMessage(frameOf(message, PROTOCOL_VERSION), NEWEST);
+  for (const message of messages) {
+    const newest = decodePeerMessage(frameOf(message), ENVELOPE);
     assert.deepEqual(newest, message);
-    const first = decodePeerMessage(frameOf(message, FIRST_PROTOCOL_VERSION), FIRST);
-    assert.deepEqual({ ...first, [field]: undefined }, { ...message, [field]: undefined });
-    assert.ok(!(field in first!));
   }
 });
 
@@ -214,22 +193,20 @@ test('[RAFT-542] a follower transmits that nothing on it waits', () => {
   const result = { type: 'accepted', matchIndex: index } as const;
   const base = { type: 'appendResponse', from: FROM, to: TO, term: 3 as Term, round: 5 } as const;
   const message = { ...base, prevIndex: index, result, applied: index, unobserved: true };
-  assert.deepEqual(decodePeerMessage(frameOf(message, PROTOCOL_VERSION), NEWEST), message);
-  assert.ok(!('unobserved' in decodePeerMessage(frameOf(message, FIRST_PROTOCOL_VERSION), FIRST)!));
+  assert.deepEqual(decodePeerMessage(frameOf(message), ENVELOPE), message);
 });
 
 test('[LEVEL-4] what a later release adds to messages is passed over, new kinds too', () => {
   const forward = { type: 'forwardRequest', from: FROM, to: TO, requestId: 1 } as const;
   const message = { ...forward, kind: 'propose', payload: Uint8Array.of(7, 8) } as const;
-  const frame = frameOf(message, PROTOCOL_VERSION);
+  const frame = frameOf(message);
   const at = frame.head.length - message.payload.length - 1;
   assert.equal(frame.head[at], 0, 'before the payload stands how much was added');
   const added = [frame.head.subarray(0, at), Uint8Array.of(2, 5, 5), message.payload];
-  const decoded = decodePeerMessage({ ...frame, head: concat(added) }, NEWEST);
+  const decoded = decodePeerMessage({ ...frame, head: concat(added) }, ENVELOPE);
   assert.deepEqual(comparable(decoded!), comparable(message));
   const vote = frameOf({ type: 'timeoutNowRequest', from: FROM, to: TO, term: 3 as Term });
   const longer = { ...vote, head: concat([vote.head, Uint8Array.of(1, 2)]) };
-  assert.equal(decodePeerMessage(longer, NEWEST)?.type, 'timeoutNowRequest');
-  assert.throws(() => decodePeerMessage(longer, FIRST), MalformedBytesError);
-  assert.equal(decodePeerMessage({ ...frame, kind: FIRST_FREE_KIND + 90 }, NEWEST), undefined);
+  assert.equal(decodePeerMessage(longer, ENVELOPE)?.type, 'timeoutNowRequest');
+  assert.equal(decodePeerMessage({ ...frame, kind: FIRST_FREE_KIND + 90 }, ENVELOPE), undefined);
 });

@@ -6,7 +6,6 @@ import { ConnectionTracker } from '../../src/connections/index.ts';
 import type { ClientConnection } from '../../src/transport/index.ts';
 import {
   acceptHello,
-  CLIENT_PROTOCOL_VERSION,
   decodeClientWelcome,
   decodeHelloReply,
   encodeClientWelcome,
@@ -89,7 +88,7 @@ test('[NET-20] garbage', async () => {
 test('[NET-20] a protocol version that no release speaks, which gets the reason', async () => {
   const hello = { streamKind: 'peer', version: 2, payload: new Uint8Array(0) } as const;
   const one = newRogue().send(encodeHello(hello));
-  await assertThrownOut(one, /protocol version 2, supported are 3 to 4/);
+  await assertThrownOut(one, /runs Holdfast before 0\.8\.0/);
   const reply = decodeHelloReply(one.response()!);
   assert.equal(reply.type === 'refused' && reply.code, 'wrong-version');
 });
@@ -226,7 +225,7 @@ test('[NET-23] a client is handed over with what it sent after its hello', async
   const { socket, hello, decoder } = clients[0]!;
   assert.deepEqual(hello, CLIENT_HELLO);
   const names = { nodeId: 'c', clusterName: 'test', clusterId: '', leaderAddress: 'x:1' };
-  const welcome = { ...names, clientProtocolVersion: CLIENT_PROTOCOL_VERSION };
+  const welcome = names;
   acceptHello(socket, CLIENT, encodeClientWelcome(welcome));
   const frames: Frame[] = [];
   receiveFrames(socket, decoder, { frame: (frame) => void frames.push(frame), closed() {} });

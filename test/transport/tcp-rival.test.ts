@@ -16,15 +16,7 @@ afterEach(() => network.closeAll());
 
 /** The identity of node c on the same store, for one of its starts. */
 function started(startId: string, address = 'c:1'): PeerIdentity {
-  const start = {
-    startId,
-    uptimeMs: 1,
-    promisedMs: 400,
-    agreement: '',
-    listenerStoreId: undefined,
-    firstIndex: 0,
-    position: { lastTerm: 1, lastIndex: 1, term: 1 },
-  };
+  const start = { ...identityOf('c').start, startId };
   return identityOf('c', { address, start });
 }
 

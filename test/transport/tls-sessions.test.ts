@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { afterEach, test } from 'node:test';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { encodeIdentity } from '../../src/transport/identity-codec.ts';
 import type { TlsOptions } from '../../src/transport/index.ts';
 import {
@@ -42,7 +43,7 @@ function visit(
 ): Promise<Attempt> {
   const payload =
     streamKind === 'client'
-      ? encodeClientHello({ clientProtocolVersion: 5, clusterName: '' })
+      ? encodeClientHello({ newestLevel: NEWEST_LEVEL, clientProtocolVersion: 5, clusterName: '' })
       : encodeIdentity(identityOf('b'));
   return new Promise((resolve) => {
     let ticket: Buffer | undefined;

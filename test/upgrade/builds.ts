@@ -15,6 +15,7 @@ import {
 } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
+import { coerce, gt } from 'semver';
 import { packedFile, type Release } from './releases.ts';
 
 /** `bundled` is from the history too, but built as for packing, which takes much longer. */
@@ -38,6 +39,12 @@ const COMPILER = resolve('node_modules/typescript/bin/tsc');
 /** The build dependencies that affect the output. */
 const BUILDING = ['typescript', '@types/node', '@types/better-sqlite3'];
 const DRIVERS = ['better-sqlite3', 'classic-level'];
+
+/** Up to 0.8.0, replicas begin their cluster by the option `create`, which later builds reject. */
+export function needsInit({ name }: Build): boolean {
+  const version = coerce(name);
+  return version === null || gt(version, '0.8.0');
+}
 
 export function cliOf({ directory }: Build): string {
   return join(directory, 'bin/holdfast.js');
@@ -93,8 +100,8 @@ function checkOut({ commit }: Release, directory: string, paths: readonly string
   run('git', ['archive', '--output', archive, commit, ...paths], '.');
   run('tar', ['-xf', archive], directory);
   rmSync(archive);
-  const hasOwn = !isServedByOurs(directory, [...DRIVERS, ...BUILDING]);
-  if (hasOwn) run('npm', ['ci', '--no-audit', '--no-fund'], directory);
+  const hasOwn = !isServedByOurs(directory, BUILDING);
+  if (hasOwn) install(['ci'], directory);
   return hasOwn;
 }
 
@@ -112,7 +119,7 @@ function bundle(release: Release, directory: string): void {
  * Compiles all that a release ships. Its own `build` would also compile its tests and tools, which
  * need packages that this checkout may no longer have.
  */
-export function compileWithKit(release: Release, directory: string): void {
+function compileWithKit(release: Release, directory: string): void {
   const hasOwn = checkOut(release, directory);
   const projects = ['src/cli', 'jepsen-lite/report/page'];
   if (existsSync(join(directory, 'adapters/express'))) projects.push('adapters/express');
@@ -134,11 +141,17 @@ function compileProjects(directory: string, hasOwn: boolean, projects: readonly 
 
 function unpack(release: Release, directory: string): void {
   run('tar', ['-xzf', resolve(packedFile(release)), '--strip-components=1'], directory);
-  if (isServedByOurs(directory, DRIVERS)) return;
-  const { devDependencies } = manifestIn(directory);
-  const drivers = DRIVERS.map((name) => `${name}@${devDependencies[name]}`);
-  const options = ['--omit=dev', '--no-save', '--no-package-lock', '--no-audit', '--no-fund'];
-  run('npm', ['install', ...options, ...drivers], directory);
+  if (isServedByOurs(directory, [])) return;
+  install(['install', '--omit=dev', '--no-save', '--no-package-lock'], directory);
+}
+
+/** The release uses this checkout's drivers of the stores, since its own would have to compile. */
+function install(command: readonly string[], directory: string): void {
+  const options = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
+  run('npm', [...command, ...options], directory);
+  for (const driver of DRIVERS) {
+    rmSync(join(directory, 'node_modules', driver), { recursive: true, force: true });
+  }
 }
 
 interface Manifest {

@@ -1,11 +1,9 @@
 /**
- * The level of a cluster, if the new release has levels: nodes hold the old release's level until
- * all are upgraded, and then it is raised, under load.
+ * The level of a cluster: nodes hold the old release's level until all are upgraded, and then it
+ * is raised, under load.
  */
-import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { FIRST_LEVEL, supports } from '../../src/base/index.ts';
 import type { Registry } from '../../src/client/index.ts';
 import { cliOf, type Build } from './builds.ts';
 import type { Nodes } from './nodes.ts';
@@ -18,21 +16,11 @@ async function holdfast(build: Build, ...words: readonly string[]): Promise<stri
   return stdout;
 }
 
-/** An unknown command shows the help of all. */
-async function hasLevels(build: Build): Promise<boolean> {
-  return (await holdfast(build, 'level', '--help')).startsWith('Usage: holdfast level');
-}
-
-/** The further arguments of `serve` that hold the level until it is raised here. */
-export async function levelArguments(build: Build): Promise<readonly string[]> {
-  return (await hasLevels(build)) ? ['--hold-level'] : [];
-}
-
 interface LevelResponse {
   readonly level: number;
   readonly newestLevel: number;
   readonly waitsFor: string | null;
-  readonly members: readonly { readonly id: string; readonly newestLevel?: number }[];
+  readonly members: readonly { readonly id: string; readonly newestLevel: number }[];
 }
 
 async function levelOf(nodes: Nodes, build: Build): Promise<LevelResponse> {
@@ -45,33 +33,12 @@ async function levelOf(nodes: Nodes, build: Build): Promise<LevelResponse> {
  * `holdfast level` names the node. A release without a new level has nothing to wait for.
  */
 export async function checkWaiting(nodes: Nodes, build: Build, olderId: string): Promise<void> {
-  if (!(await hasLevels(build))) return;
   const { level, newestLevel, waitsFor, members } = await levelOf(nodes, build);
-  const { newestLevel: known = FIRST_LEVEL } = members.find(({ id }) => id === olderId) ?? {};
+  const known = members.find(({ id }) => id === olderId)!.newestLevel;
   const isNamed = waitsFor?.startsWith(`${olderId} runs release`) === true;
-  if (level === known && isNamed === known < newestLevel) {
-    return await nodes.withClient(nodes.cluster.ids, ({ registry }) => checkTtls(registry, level));
-  }
+  if (level === known && isNamed === known < newestLevel) return;
   const older = `${olderId} knows level ${known}`;
   throw new Error(`level ${level} of ${newestLevel} waits for ${waitsFor}, and ${older}`);
-}
-
-/** Below its level `keepTtl` fails clearly, and the writes of the same tick succeed. */
-async function checkTtls(registry: Registry, level: number): Promise<void> {
-  const key = 'ttls/tries';
-  await registry.increment(key, 1, { ttl: '1h' });
-  const [, kept] = await Promise.all([
-    registry.increment(key),
-    registry.put(key, '2', { keepTtl: true }).then(
-      () => 'kept',
-      (error: Error) => error.message,
-    ),
-    registry.increment(key),
-  ]);
-  assert.match(kept, supports(level, 'keepTtl') ? /^kept$/ : /level 7/);
-  if (supports(level, 'leases')) assert.ok(await registry.expire(key, '2h'));
-  const record = await registry.delete(key);
-  assert.ok(record?.text() === '3' && record.expiresAt !== undefined);
 }
 
 /** Many writes at once, from before the level rises until after it: each happens once. */
@@ -99,7 +66,6 @@ export async function raiseLevel(
   { older, build }: { readonly older: Build; readonly build: Build },
   step: Step,
 ): Promise<void> {
-  if (!(await hasLevels(build))) return;
   const { level, newestLevel } = await levelOf(nodes, build);
   if (level === newestLevel) return;
   const endpoints = nodes.cluster.endpoints.join(',');
@@ -116,7 +82,6 @@ export async function raiseLevel(
       const listed = await ask('list', LOCK);
       if (listed !== '') throw new Error(`\`list\` printed ${listed}`);
       await lock.unlock();
-      await checkTtls(registry, newestLevel);
     }),
   );
   await step('a limit is set while the cluster runs', () =>

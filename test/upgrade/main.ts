@@ -1,5 +1,5 @@
 /**
- * `npm run test:upgrade`: upgrades clusters of every earlier release to this build under load, and
+ * `npm run test:upgrade`: upgrades clusters of earlier releases to this build under load, and
  * adds a state machine to a cluster of this build. Exits 1 when anything went wrong. README.md
  * beside this file describes the runs and the options.
  */
@@ -10,26 +10,21 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { gte } from 'semver';
 import { runsThird, type Third } from '../support/thirds.ts';
 import { buildOf, isInHistory, type Build, type Origin } from './builds.ts';
-import {
-  FIRST_WITH_MACHINES,
-  upgradeEmbedded,
-  type EmbeddedUpgradeOptions,
-} from './embedded/run.ts';
+import { upgradeEmbedded, type EmbeddedUpgradeOptions } from './embedded/run.ts';
 import type { Finding } from './findings.ts';
 import { upgradeMachines } from './machines/run.ts';
 import type { Store } from './nodes.ts';
 import { slowLoadBy } from './pace.ts';
-import { RELEASES, type Release } from './releases.ts';
-import { DISKS, FIRST_WITH_REPLICAS, upgradeReplicas } from './replicas/run.ts';
+import { ROLLING_RELEASES, type Release } from './releases.ts';
+import { DISKS, upgradeReplicas } from './replicas/run.ts';
 import { LAYOUTS } from './services/deployment.ts';
 import { exchangeFormats } from './services/formats.ts';
-import { FIRST_WITH_SERVICES, upgradeService } from './services/run.ts';
+import { upgradeService } from './services/run.ts';
+import { shareFolder } from './services/sharing.ts';
 import { swapStores } from './services/stores.ts';
-import { CAUSES } from './stuck/causes.ts';
-import { startStuck, STUCK_RELEASE } from './stuck/run.ts';
+import { CAUSES, startStuck } from './stuck/run.ts';
 import { upgrade } from './upgrade.ts';
 
 /** Each store takes the old release from another source, so that both sources are tested. */
@@ -74,23 +69,15 @@ interface Run {
 const isQuick = values.quick === true;
 // At full pace the load fills two slow cores, where the start of a node then takes 20 s.
 if (isQuick) slowLoadBy(4);
-const releases = RELEASES.filter(({ version }) => (values.from ?? version) === version);
-
-/** The releases from this version on. With `--quick` only the last of them. */
-function since(first: string): readonly Release[] {
-  return releases.filter(({ version }) => gte(version, first)).slice(isQuick ? -1 : 0);
-}
-
-/** With `--quick`, only the first and the last release run, each on one store. */
-function casesOf(release: Release): typeof CASES {
-  if (!isQuick) return CASES;
-  return CASES.filter((_, at) => release === [releases[0], releases.at(-1)][at]);
-}
+const chosen = ROLLING_RELEASES.filter(({ version }) => (values.from ?? version) === version);
+const releases = chosen.slice(isQuick ? -1 : 0);
 
 function rollingRuns(release: Release): readonly Run[] {
-  const cases = casesOf(release).filter(({ store }) => (values.store ?? store) === store);
+  const cases = CASES.slice(isQuick ? -1 : 0).filter(
+    ({ store }) => (values.store ?? store) === store,
+  );
   return cases.map(({ store, origin }) => {
-    const from = buildOf(release, isInHistory(release) && !isQuick ? origin : 'packed');
+    const from = buildOf(release, isInHistory(release) ? origin : 'packed');
     return {
       title: `${release.version} on ${store}`,
       act: (directory, report) => upgrade({ store, from, to, directory, report }),
@@ -138,22 +125,24 @@ function serviceRuns(release: Release): readonly Run[] {
     act: (directory, report) => exchangeFormats({ ...builds, directory }, report),
   };
   const deploys = LAYOUTS.map((layout): Run => ({
-    title: `a service of ${release.version} in ${layout}`,
+    title: `a service of ${release.version} from ${layout}`,
     act: (directory, report) => upgradeService({ ...builds, layout, isQuick, directory }, report),
   }));
   const stores: Run = {
     title: `stores of ${release.version}`,
     act: (directory, report) => swapStores({ ...builds, directory }, report),
   };
-  return [formats, ...deploys, stores];
+  const sharing: Run = {
+    title: `a folder shared with ${release.version}`,
+    act: (directory, report) => shareFolder({ ...builds, directory }, report),
+  };
+  return [formats, ...deploys, stores, sharing];
 }
 
-function stuckRuns(release: Release): readonly Run[] {
-  if (release.version !== STUCK_RELEASE) return [];
-  const builds = buildsOf(release);
+function stuckRuns(): readonly Run[] {
   return CAUSES.filter(({ fillsState }) => !(isQuick && fillsState)).map((cause) => ({
     title: cause.name,
-    act: (directory, report) => startStuck(cause, { ...builds, directory }, report),
+    act: (directory, report) => startStuck(cause, { to, directory }, report),
   }));
 }
 
@@ -187,15 +176,15 @@ async function runInTurn(runs: Iterable<Run>): Promise<void> {
 // All releases are built here, before the first run, since building blocks this process.
 const rolling = named.length === 0 ? releases.flatMap(rollingRuns) : [];
 const waiting = [
-  ...part('replicas', values.store, () => since(FIRST_WITH_REPLICAS).flatMap(replicaRuns)),
-  ...part('services', values.store, () => since(FIRST_WITH_SERVICES).flatMap(serviceRuns)),
-  ...part('embedded', values.store, () => since(FIRST_WITH_MACHINES).map(embeddedRun)),
-  ...part('access', values.store ?? values.to ?? exceptIn(2), () => since('0.0.0').map(accessRun)),
+  ...part('replicas', values.store, () => releases.flatMap(replicaRuns)),
+  ...part('services', values.store, () => releases.flatMap(serviceRuns)),
+  ...part('embedded', values.store, () => releases.map(embeddedRun)),
+  ...part('access', values.store ?? values.to ?? exceptIn(2), () => releases.map(accessRun)),
   ...part('machines', values.from ?? values.store ?? values.to ?? exceptIn(1), () => [
     { title: 'a state machine', act: upgradeMachines },
   ]),
 ];
-const stuck = part('stuck', values.store ?? exceptIn(3), () => releases.flatMap(stuckRuns));
+const stuck = part('stuck', values.from ?? values.store ?? exceptIn(3), stuckRuns);
 // Nothing is installed from here on, and reading these certificates slows the start of each node.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 

@@ -10,7 +10,6 @@ import {
   type StatusReport,
 } from '../../src/client/index.ts';
 import { cliOf, type Build } from './builds.ts';
-import { levelArguments } from './level-step.ts';
 
 export type Store = 'sqlite' | 'level';
 /** A clean stop, or a crash. */
@@ -22,8 +21,6 @@ export interface NodesParts {
   readonly guard: Guard;
   /** The initial build of every node. */
   readonly from: Build;
-  /** The final build of every node. */
-  readonly to: Build;
 }
 
 const NODES = 3;
@@ -49,13 +46,9 @@ export class Nodes {
   }
 
   /** Resolves when the nodes have bootstrapped a cluster. */
-  static async start({ store, directory, guard, from, to }: NodesParts): Promise<Nodes> {
+  static async start({ store, directory, guard, from }: NodesParts): Promise<Nodes> {
     let nodes: Nodes | undefined;
     const buildOf = (id: string): Build => nodes?.buildOf(id) ?? from;
-    const more = new Map([
-      [from, await levelArguments(from)],
-      [to, await levelArguments(to)],
-    ]);
     const cluster = await ProcessCluster.prepare({
       nodes: NODES,
       store,
@@ -64,8 +57,7 @@ export class Nodes {
       clusterName: `upgrade-${randomUUID()}`,
       isDetached: true,
       cliOf: (id) => cliOf(buildOf(id)),
-      argumentsOf: (id) => more.get(buildOf(id)) ?? [],
-      serveArguments: ['--set', ...SETTINGS],
+      serveArguments: ['--hold-level', '--set', ...SETTINGS],
       onExit: (id, code) => nodes?.exited(id, code),
     });
     nodes = new Nodes(cluster, from);

@@ -6,7 +6,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { buildOf, run } from './builds.ts';
-import { packedFile, RELEASES, type Release } from './releases.ts';
+import { packedFile, ROLLING_RELEASES, type Release } from './releases.ts';
 
 const FILES = ['bin/holdfast.js', 'dist/src/**/*.js', 'dist/adapters/**/*.js', 'dist/bundle/*.js'];
 
@@ -28,9 +28,9 @@ function pack(release: Release): void {
 }
 
 const [version] = process.argv.slice(2);
-const release = RELEASES.find((one) => one.version === version);
+const release = ROLLING_RELEASES.find((one) => one.version === version);
 if (release === undefined) {
-  const known = RELEASES.map((one) => one.version).join(', ');
+  const known = ROLLING_RELEASES.map((one) => one.version).join(', ');
   console.error(`usage: node dist/test/upgrade/pack.js VERSION, one of: ${known}`);
   process.exitCode = 2;
 } else {

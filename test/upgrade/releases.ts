@@ -1,4 +1,9 @@
-/** The releases from which a cluster is upgraded, oldest first. */
+/** The released versions, oldest first. */
+import { gte } from 'semver';
+
+/** The oldest release that shares a cluster with this one. */
+const OLDEST_PEER = '0.8.0';
+
 export interface Release {
   readonly version: string;
   /** The released commit. */
@@ -13,7 +18,13 @@ export const RELEASES: readonly Release[] = [
   { version: '0.5.0', commit: '33291a90bb88bd89989dfab070fdc8fb35cef5f7' },
   { version: '0.6.0', commit: '9ccd4ff9fcdcdca3c6fbf6a21a20c95247a364a0' },
   { version: '0.7.0', commit: '19b17b3b4cc911876e1faa90ea4d3fee16acb0a5' },
+  { version: '0.8.0', commit: '3a2acfd541c9253abc448e14e229649e687a3a5f' },
 ];
+
+/** The releases from which a cluster is upgraded node by node. Only they are kept packed. */
+export const ROLLING_RELEASES: readonly Release[] = RELEASES.filter(({ version }) =>
+  gte(version, OLDEST_PEER),
+);
 
 /** Where a release is kept packed, for clones whose history does not reach back to it. */
 export function packedFile({ version }: Release): string {

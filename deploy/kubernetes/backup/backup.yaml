@@ -47,6 +47,9 @@ spec:
                   find /backups -name '*.hfb' -mtime +14 -delete
               env:
                 - { name: HOLDFAST_ENDPOINTS, value: 'holdfast.holdfast.svc:7400' }
+                - name: HOLDFAST_SECRET
+                  valueFrom:
+                    secretKeyRef: { name: holdfast-secret, key: secret }
               resources:
                 requests: { cpu: 100m, memory: 256Mi }
                 limits: { memory: 256Mi }

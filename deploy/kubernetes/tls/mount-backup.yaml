@@ -10,6 +10,7 @@ spec:
           containers:
             - name: backup
               env:
+                - { name: HOLDFAST_SECRET, $patch: delete }
                 - { name: HOLDFAST_TLS_CA, value: /etc/holdfast-tls/ca.crt }
                 - { name: HOLDFAST_TLS_CERT, value: /etc/holdfast-tls/tls.crt }
                 - { name: HOLDFAST_TLS_KEY, value: /etc/holdfast-tls/tls.key }

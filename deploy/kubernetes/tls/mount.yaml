@@ -4,10 +4,17 @@ metadata:
   name: holdfast
 spec:
   template:
+    metadata:
+      # Without a secret, the metrics need no token.
+      annotations:
+        prometheus.io/scrape: 'true'
+        prometheus.io/port: '7401'
     spec:
       containers:
         - name: node
           env:
+            # A node has certificates or a secret, not both.
+            - { name: HOLDFAST_SECRET, $patch: delete }
             - { name: HOLDFAST_TLS_CA, value: /etc/holdfast-tls/ca.crt }
             - { name: HOLDFAST_TLS_CERT, value: /etc/holdfast-tls/tls.crt }
             - { name: HOLDFAST_TLS_KEY, value: /etc/holdfast-tls/tls.key }

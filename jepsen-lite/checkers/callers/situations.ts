@@ -84,6 +84,16 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
       return !isNested && end !== undefined && holds.some((one) => one.isNested && lastsOn(one));
     }),
   ],
+  turnAwaited: [
+    'a caller without a session got a lock after another of its program, which it had waited for',
+    holdsWith(({ by, key, take }, { holds }) => {
+      const endsMeanwhile = ({ end }: CallerHold): boolean =>
+        end !== undefined && take.call < end.call && end.call <= take.return!;
+      const isAhead = (one: CallerHold): boolean =>
+        one.by !== by && one.by.program === by.program && one.key === key && endsMeanwhile(one);
+      return by.session === 'own' && holds.some((one) => one.by.session === 'own' && isAhead(one));
+    }),
+  ],
   holdExpired: [
     'a hold was lost with its session',
     holdsWith(({ lost }) => lost?.output === 'session-expired'),

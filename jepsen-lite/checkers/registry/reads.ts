@@ -17,6 +17,12 @@ function order<T>(one: T, other: T): number {
   return Number(one > other) - Number(one < other);
 }
 
+/** Whole numbers come first, in their order. */
+function orderOfValues(one: string, other: string): number {
+  const [a, b] = [one, other].map((text) => (/^-?\d+$/.test(text) ? Number(text) : Infinity));
+  return a === Infinity && b === Infinity ? order(one, other) : order(a, b);
+}
+
 function isWithin(revision: number, min = 0, max = Infinity): boolean {
   return revision >= min && revision <= max;
 }
@@ -25,12 +31,14 @@ export function selected({ records }: State, selection: Selection): KeyRecord[] 
   const { prefix = '', start = '', end, after, sortBy = 'key', descending } = selection;
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = selection;
   const sign = descending === true ? -1 : 1;
+  const byField = (a: KeyRecord, b: KeyRecord): number =>
+    sortBy === 'value' ? orderOfValues(a.value, b.value) : order(a[sortBy], b[sortBy]);
   return records
     .filter(({ key }) => key.startsWith(prefix) && key >= start && (end === undefined || key < end))
     .filter(({ key }) => after === undefined || order(key, after) === sign)
     .filter(({ modRevision }) => isWithin(modRevision, minModRevision, maxModRevision))
     .filter(({ createRevision }) => isWithin(createRevision, minCreateRevision, maxCreateRevision))
-    .toSorted((a, b) => sign * order(a[sortBy], b[sortBy]) || order(a.key, b.key));
+    .toSorted((a, b) => sign * byField(a, b) || order(a.key, b.key));
 }
 
 export function pageOf(state: State, selection: Selection): unknown {

@@ -2,6 +2,7 @@
  * Follows one round through the model. Its calls are made in turn, so the only freedom is where a
  * call falls among the expiries that were observed with it.
  */
+import { canonicalText } from '../../history/json.ts';
 import type { Operation } from '../../history/operation.ts';
 import type { Call, Change, Observation, Revision, Step, WatchReport } from './calls.ts';
 import { MISTAKES } from './calls.ts';
@@ -233,12 +234,8 @@ function endedBy(
   return { ...state, records: state.records.filter(stays), entries: state.entries.filter(stays) };
 }
 
-/** JSON with sorted properties. */
 function textOf(value: unknown): string {
-  return JSON.stringify(value ?? null, (_name, one: unknown) => {
-    if (typeof one !== 'object' || one === null || Array.isArray(one)) return one;
-    return Object.fromEntries(Object.entries(one).toSorted(([a], [b]) => (a < b ? -1 : 1)));
-  });
+  return canonicalText(value ?? null);
 }
 
 function sortedText(changes: readonly Change[]): string {

@@ -1,4 +1,5 @@
 /** Transactions over lists and registers, as a history has them. */
+import { canonicalText } from '../../history/json.ts';
 import type { Operation } from '../../history/operation.ts';
 
 /** One step of a transaction. */
@@ -61,5 +62,5 @@ function accessesOf({ type, value, output }: Operation): Access[] {
  * Returns a map key for a JSON value: objects become JSON text, so that equal ones compare equal.
  */
 export function idOf(value: unknown): unknown {
-  return typeof value === 'object' && value !== null ? JSON.stringify(value) : value;
+  return typeof value === 'object' && value !== null ? canonicalText(value) : value;
 }

@@ -21,7 +21,7 @@ import { showTimesIn, unitOf } from '../../history/unit.ts';
 import type { CheckedHistory } from '../../report/history-record.ts';
 import type { Outcome } from '../../simulation/outcome.ts';
 import { endWith } from '../exit.ts';
-import { skippedLines, skippedWarning } from '../skipped-operations.ts';
+import { skippedLines, skippedText, verdictOnWhole } from '../skipped-operations.ts';
 import { fileError, formatOf, oneOf, shellWord } from '../options.ts';
 import { prepareFile, reportIfWanted } from '../output-files.ts';
 
@@ -73,7 +73,8 @@ continues under another process number). f is get, put, cas (its value is [from,
 check first tries the order of these revisions, which takes seconds for a million lines. Without
 revisions it has to search for an order; exit code 3 means that it reached the time limit.
 Histories from Jepsen need no conversion: EDN, JSON, or a log with lines of operations. Times in
-another unit work too, and are shown unconverted.
+another unit work too, and are shown unconverted. A history is not ok while it has operations that
+the model does not know, and that might affect it: the verdict is then unknown, with exit code 3.
 
 Models:
 ${modelList()}
@@ -191,7 +192,8 @@ function checkHistory(
 ): CheckedHistory {
   showTimesIn(unitOf(history));
   const begunAt = performance.now();
-  const verdict = checker.check(history, options);
+  const ofKnown = checker.check(history, options);
+  const verdict = verdictOnWhole(checker.name, history, ofKnown);
   const wallMs = Math.round(performance.now() - begunAt);
   const leftOut = skippedLines(checker.name, history);
   if (asJson) {
@@ -201,8 +203,9 @@ function checkHistory(
     const lines = verdictLines(checker, history, verdict);
     const prefix = isOneOfMany ? `${file}: ` : '';
     for (const line of isOneOfMany ? lines.slice(0, 1) : lines) printText(prefix + line);
-    const warning = skippedWarning(checker.name, leftOut);
-    if (warning !== undefined) printText(prefix + warning);
+    if (leftOut.length > 0 && verdict === ofKnown) {
+      printText(`${prefix}${checker.name}: warning: ${skippedText(leftOut)}`);
+    }
     if (verdict.type === 'illegal' && !isOneOfMany) printText(`Check again: ${replay}`);
   }
   const describe = (one: Contradiction): readonly string[] => listed(one, history);

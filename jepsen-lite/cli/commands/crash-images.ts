@@ -5,7 +5,7 @@ import { usageError } from '../../../src/cli/exit.ts';
 import { examples } from '../../../src/cli/help.ts';
 import { counted } from '../../report/numbers.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';
-import { startProgress } from '../../../src/cli/progress.ts';
+import { startProgress } from '../../../src/cli/streams/progress.ts';
 import { crashImages } from '../../real/crash-images/crash-images.ts';
 import type { CrashImagesResult } from '../../real/crash-images/crash-images.ts';
 import type { RecorderKind } from '../../real/crash-images/recorder.ts';

@@ -4,7 +4,7 @@ import { durationOption, numberOption } from '../../../src/cli/option-values.ts'
 import { usageError } from '../../../src/cli/exit.ts';
 import { examples } from '../../../src/cli/help.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';
-import { startProgress } from '../../../src/cli/progress.ts';
+import { startProgress } from '../../../src/cli/streams/progress.ts';
 import {
   DEFAULT_PLAN,
   ITEMS,

@@ -4,12 +4,11 @@ import type { Command } from 'commander';
 import { durationOption } from '../../../src/cli/context.ts';
 import { examples } from '../../../src/cli/help.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';
-import { startProgress } from '../../../src/cli/progress.ts';
+import { startProgress } from '../../../src/cli/streams/progress.ts';
 import { resultsPage } from '../../mutants/results-page.ts';
 import { resultLine, summaryLine, summaryOf } from '../../mutants/results-text.ts';
 import type { Mutant } from '../../mutants/mutant.ts';
 import type { MutantResult } from '../../mutants/outcome.ts';
-import { MutantRunner } from '../../mutants/runner.ts';
 import { endWith } from '../exit.ts';
 import { Interruption } from '../interruption.ts';
 import { checkPlanting, chosenMutants } from '../mutant-choice.ts';
@@ -85,6 +84,8 @@ async function runAll(
   using interruption = new Interruption();
   const progress = startProgress();
   const results: MutantResult[] = [];
+  // Its plan needs the workloads, which load a whole node. `--list` does without them.
+  const { MutantRunner } = await import('../../mutants/runner.ts');
   const runner = new MutantRunner({
     budgetMs: durationOption('--budget', flags.budget),
     shrinkMs: typeof flags.shrink === 'string' ? durationOption('--shrink', flags.shrink) : 0,

@@ -3,30 +3,22 @@ import { join, parse } from 'node:path';
 import type { Command } from 'commander';
 import { durationOption, numberOption } from '../../../src/cli/context.ts';
 import { examples } from '../../../src/cli/help.ts';
-import { coverageLines } from '../../report/coverage.ts';
 import { counted } from '../../report/numbers.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';
-import { startProgress } from '../../../src/cli/progress.ts';
+import { startProgress } from '../../../src/cli/streams/progress.ts';
 import { usualStoreKind } from '../../../src/cli/store-choice.ts';
 import { ALL_GROUPS, MACHINE_GROUPS, type FaultGroup } from '../../real/fault-groups.ts';
 import { stagesOfAll, type Stage } from '../../real/stages.ts';
 import type { RealOptions } from '../../real/options.ts';
-import { NOT_FOR_MACHINES } from '../../real/own-machine/own-machine.ts';
-import { NOT_FOR_HOLDERS, NOT_FOR_STORE_MODULES, powerLossOf } from '../../real/not-tested.ts';
-import { isStoreModule } from '../../real/store-module.ts';
+import { resultLines } from '../../real/result-text.ts';
 import { runReal } from '../../real/run-real.ts';
 import type { RunRecord } from '../../simulation/run-record.ts';
 import { outcomeOf } from '../../simulation/outcome.ts';
-import {
-  explanationLines,
-  healingLine,
-  idleFaultLines,
-  outcomeLine,
-  runJson,
-} from '../../simulation/run-text.ts';
+import { runJson } from '../../simulation/run-text.ts';
 import { countsOf, Tally } from '../../simulation/tally.ts';
-import { clusterWorkloadOf, isClusterTest, type ClusterTest } from '../../user/cluster-test.ts';
-import { workloadOf, type MachineTest } from '../../user/machine-test.ts';
+import { isClusterTest, type ClusterTest } from '../../user/cluster-test.ts';
+import type { MachineTest } from '../../user/machine-test.ts';
+import { realOptionsOf, realWarningsOf } from '../../user/own-test.ts';
 import { workloads } from '../../workloads/index.ts';
 import { endWith } from '../exit.ts';
 import { Interruption } from '../interruption.ts';
@@ -116,6 +108,7 @@ ${EXAMPLES}`,
 
 async function real(flags: RealFlags, format: Format): Promise<void> {
   const test = flags.machine === undefined ? undefined : await machineTestOf(flags.machine);
+  for (const line of test ? realWarningsOf(test) : []) process.stderr.write(`warning: ${line}\n`);
   const options = await optionsOf(flags, test);
   const stages = stagesOf(flags, options, test);
   prepareFile('--history', flags.history);
@@ -129,13 +122,13 @@ async function real(flags: RealFlags, format: Format): Promise<void> {
   for (const stage of stages) {
     const { name } = stage.workload();
     const onProgress = (line: string): void => progress.update(() => `${name}, ${line}`);
-    const record = await runReal({ ...options, ...stage, signal, onProgress });
+    const ofRun = { ...options, ...stage, signal, onProgress };
+    const record = await runReal(ofRun);
     tally.add(countsOf(record));
     last = record;
     if (outcomeOf(record) !== 'passed') shown ??= record;
     await writeHistory(record, historyFile(record, flags));
-    printResult(record, format, signal.aborted);
-    if (format !== 'json') printScope(record, options.store, test);
+    printResult(record, ofRun, format);
     if (signal.aborted || (record.violation !== undefined && flags.keepGoing !== true)) break;
   }
   progress.end(`${tally.runs} of ${counted(stages.length, 'run')} done`);
@@ -145,36 +138,10 @@ async function real(flags: RealFlags, format: Format): Promise<void> {
   endWith(interruption.hasCome && tally.outcome === 'passed' ? 'unknown' : tally.outcome);
 }
 
-function printResult(record: RunRecord, format: Format, isInterrupted: boolean): void {
-  if (format === 'json') {
-    printJson({ type: 'run', ...runJson(record), interrupted: isInterrupted });
-    return;
-  }
-  printText(`${outcomeLine(record)}${isInterrupted ? ' (interrupted)' : ''}`);
-  if (record.violation !== undefined) {
-    for (const line of explanationLines(record.violation)) printText(line);
-  }
-  printText(`  ${healingLine(record)}`);
-  for (const line of [...coverageLines(record), ...idleFaultLines(record)]) printText(`  ${line}`);
-  if (outcomeOf(record) !== 'passed') printText(`  a similar run: ${record.replay}`);
-}
-
-/** Says what the run has tested, and what not. */
-function printScope(record: RunRecord, store: RealOptions['store'], test: OwnTest): void {
-  printText(`  store: ${store}`);
-  for (const { promise, verdict } of record.results) {
-    printText(`  ${verdict.type === 'unknown' ? 'not decided' : 'checked'}: ${promise}`);
-  }
-  if (test !== undefined) printMachineNote(record, test);
-  if (isStoreModule(store)) printText(`  left out: ${NOT_FOR_STORE_MODULES}`);
-  printText(`  left out: ${powerLossOf(store)}`);
-}
-
-function printMachineNote(record: RunRecord, test: MachineTest | ClusterTest): void {
-  const isUpgraded = test.earlier !== undefined && outcomeOf(record) === 'passed';
-  if (isUpgraded)
-    printText('  all nodes were upgraded under faults, and the newer version came into force');
-  printText(`  left out: ${isClusterTest(test) ? NOT_FOR_HOLDERS : NOT_FOR_MACHINES.join('; ')}`);
+function printResult(record: RunRecord, options: RealOptions, format: Format): void {
+  const interrupted = options.signal?.aborted === true;
+  if (format === 'json') printJson({ type: 'run', ...runJson(record), interrupted });
+  else for (const line of resultLines(record, options)) printText(line);
 }
 
 type OwnTest = MachineTest | ClusterTest | undefined;
@@ -202,12 +169,7 @@ function stagesOf(
   const seed = numberOption('--seed', flags.seed);
   const faultsMs = durationOption('--time', flags.time);
   if (flags.machine !== undefined && test !== undefined) {
-    if (isClusterTest(test)) {
-      const besides = { file: flags.machine, test };
-      return [{ seed, faultsMs, besides, workload: () => clusterWorkloadOf(test) }];
-    }
-    const machine = { file: flags.machine, test };
-    return [{ seed, faultsMs, machine, workload: () => workloadOf(test) }];
+    return [{ seed, faultsMs, ...realOptionsOf(flags.machine, test) }];
   }
   if (flags.workload === ALL) return stagesOfAll({ seed, faultsMs, roundMs });
   const known = { ...workloads, [ALL]: undefined };

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { usageError } from '../../../src/cli/exit.ts';
 import { examples } from '../../../src/cli/help.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';
-import { startProgress } from '../../../src/cli/progress.ts';
+import { startProgress } from '../../../src/cli/streams/progress.ts';
 import { parseReplay, ReplayFileError, type ReplayFile } from '../../simulation/replay-file.ts';
 import { outcomeOf } from '../../simulation/outcome.ts';
 import { runSimulation, type SimulationOptions } from '../../simulation/run.ts';

@@ -5,7 +5,7 @@ import { durationOption, numberOption } from '../../../src/cli/context.ts';
 import { usageError } from '../../../src/cli/exit.ts';
 import { examples } from '../../../src/cli/help.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';
-import { startProgress } from '../../../src/cli/progress.ts';
+import { startProgress } from '../../../src/cli/streams/progress.ts';
 import { loadPlan } from '../../plan/check-plan.ts';
 import { PLAN_GROUPS } from '../../plan/draw-faults.ts';
 import { runPlan, type PlanResult } from '../../plan/run-plan.ts';

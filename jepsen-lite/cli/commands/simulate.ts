@@ -5,7 +5,7 @@ import { durationOption, numberOption } from '../../../src/cli/context.ts';
 import { examples } from '../../../src/cli/help.ts';
 import { counted } from '../../report/numbers.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';
-import { startProgress } from '../../../src/cli/progress.ts';
+import { startProgress } from '../../../src/cli/streams/progress.ts';
 import type { RunRecord } from '../../simulation/run-record.ts';
 import type { SimulationResult } from '../../simulation/run.ts';
 import { usageError } from '../../../src/cli/exit.ts';

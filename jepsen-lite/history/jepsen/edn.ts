@@ -1,8 +1,9 @@
 /**
  * Parses EDN, Clojure's data notation, into JSON values: keywords, symbols and characters become
- * strings, sets and lists arrays, and maps objects. A tag is dropped, and its value is kept.
+ * strings, lists arrays, sets sorted arrays, and maps objects. A tag is replaced by its value.
  */
 import { HistoryError } from '../format.ts';
+import { canonicalText } from '../json.ts';
 import { exactNumber } from '../large-numbers.ts';
 
 /** A value, and the line on which it begins, counted from 1. */
@@ -93,7 +94,7 @@ export class EdnReader {
     const after = this.#text[this.#at + 1];
     if (after === '{') {
       this.#at++;
-      return this.#list('}');
+      return sorted(this.#list('}'));
     }
     if (after === '"') {
       this.#at++;
@@ -180,6 +181,14 @@ export class EdnReader {
   }
 }
 
+/** Orders the elements of a set, so that equal sets are equal lists. */
+function sorted(elements: readonly unknown[]): unknown[] {
+  return elements
+    .map((value) => ({ value, text: canonicalText(value) }))
+    .toSorted((a, b) => a.text.length - b.text.length || (a.text < b.text ? -1 : 1))
+    .map(({ value }) => value);
+}
+
 function atom(token: string): unknown {
   if (token.startsWith(':')) return token.slice(1);
   if (CONSTANTS.has(token)) return CONSTANTS.get(token);
@@ -188,5 +197,5 @@ function atom(token: string): unknown {
 
 /** Converts a map key to a string, since JSON has no other keys. */
 export function nameOf(value: unknown): string {
-  return typeof value === 'string' ? value : JSON.stringify(value);
+  return typeof value === 'string' ? value : canonicalText(value);
 }

@@ -3,9 +3,11 @@
  * become one operation.
  */
 import { HistoryError } from '../format.ts';
+import { canonicalText } from '../json.ts';
 import type { Operation } from '../operation.ts';
 import { nameOf } from './edn.ts';
 import type { Event } from './events.ts';
+import { withTransactions } from './steps.ts';
 
 /** The time assumed between two events that have no timestamp. */
 const STEP_NS = 1e6;
@@ -14,6 +16,11 @@ const STEP_NS = 1e6;
  * only an echo.
  */
 const READS: ReadonlySet<string> = new Set(['read', 'get', 'txn']);
+/** Calls that have no argument, in the order in which they are asked whether values are pairs. */
+const WITHOUT_ARGUMENT: readonly (readonly string[])[] = [
+  ['read'],
+  ['get', 'acquire', 'release', 'lock', 'unlock'],
+];
 
 export interface LocatedOperation {
   readonly operation: Operation;
@@ -33,8 +40,25 @@ interface Call {
  * @throws HistoryError for the first event that breaks a rule
  */
 export function pairEvents(all: Iterable<Event>): LocatedOperation[] {
-  const events = [...all].filter(({ process }) => Number.isInteger(process));
+  const events = withTransactions(ofClients([...all]));
   return operationsOf(haveTuples(events) ? events.map(withoutTuple) : events);
+}
+
+/** Leaves out the nemesis, and gives each client that has a name a number that is unused. */
+function ofClients(events: readonly Event[]): Event[] {
+  let last = events.reduce(
+    (max, { process }) => (Number.isInteger(process) ? Math.max(max, Number(process)) : max),
+    -1,
+  );
+  const numbers = new Map<string, number>();
+  return events.flatMap((event) => {
+    if (Number.isInteger(event.process)) return event;
+    const name = nameOf(event.process);
+    if (name === 'nemesis') return [];
+    if (event.type === 'invoke' && !numbers.has(name)) numbers.set(name, ++last);
+    // Without a call it keeps its name, for the message that rejects it.
+    return { ...event, process: numbers.get(name) ?? name };
+  });
 }
 
 function operationsOf(events: readonly Event[]): LocatedOperation[] {
@@ -55,6 +79,11 @@ function operationsOf(events: readonly Event[]): LocatedOperation[] {
       open.set(event.process, begun);
       operations.push({ operation: ended(begun), line: event.line });
     } else if (call !== undefined) {
+      // An event without `:f` counts as a `txn`, and may end any call.
+      if (event.type !== 'info' && event.f !== call.event.f && event.f !== 'txn') {
+        const begun = `its call in line ${call.event.line} is a :${call.event.f}`;
+        throw new HistoryError(event.line, `${who} ends a :${event.f}, but ${begun}`);
+      }
       open.delete(event.process);
       operations[call.position] = { operation: ended(call, event, now), line: call.event.line };
     } else if (event.type !== 'info') {
@@ -66,8 +95,9 @@ function operationsOf(events: readonly Event[]): LocatedOperation[] {
 
 /** Builds the operation for a call and its ending event. Without one, the outcome is unknown. */
 function ended({ event, at }: Call, end?: Event, now = at): Operation {
-  const { process, f, key, value } = event;
+  const { process, f, key } = event;
   const type = end === undefined || end.type === 'invoke' ? 'info' : end.type;
+  const value = type === 'ok' ? writtenValue(f, event.value, end!.value) : event.value;
   const error = type === 'ok' ? undefined : end?.error;
   return {
     process: process as number,
@@ -82,24 +112,47 @@ function ended({ event, at }: Call, end?: Event, now = at): Operation {
   };
 }
 
+/** A client may learn what it has written only from the response, as with a generated id. */
+function writtenValue(f: string, called: unknown, result: unknown): unknown {
+  if (result === null) return called;
+  switch (f) {
+    case 'write':
+    case 'put':
+      return result;
+    case 'cas':
+      return isTuple(result) ? result : called;
+    case 'add':
+      // A flag says whether the element was new.
+      return typeof result === 'boolean' ? called : result;
+    case 'append':
+      // Another result may be the whole list.
+      return called ?? result;
+    default:
+      return called;
+  }
+}
+
 function resultOf(f: string, called: unknown, result: unknown): unknown {
   if (READS.has(f)) return result;
   // A transfer without sufficient funds is a `fail`, so an `ok` only echoes the call in some form.
   if (f === 'transfer') return result === false ? false : null;
-  return JSON.stringify(called) === JSON.stringify(result) ? null : result;
+  return canonicalText(called) === canonicalText(result) ? null : result;
 }
 
 /**
  * Whether values have the form `[key value]`, as in Jepsen's multi-key tests. All reads are then
- * invoked with `[key nil]`.
+ * invoked with `[key nil]`. In a test without reads, so are the calls of locks.
  */
 function haveTuples(events: readonly Event[]): boolean {
-  const reads = events.filter(({ type, f }) => type === 'invoke' && f === 'read');
-  return reads.length > 0 && reads.every(({ value }) => isTuple(value) && value[1] === null);
+  for (const names of WITHOUT_ARGUMENT) {
+    const calls = events.filter(({ type, f }) => type === 'invoke' && names.includes(f));
+    if (calls.length > 0) return calls.every(({ value }) => isTuple(value) && value[1] === null);
+  }
+  return false;
 }
 
 function withoutTuple(event: Event): Event {
-  if (!isTuple(event.value)) return event;
+  if (event.f === 'txn' || !isTuple(event.value)) return event;
   const [key, value] = event.value;
   return { ...event, key: nameOf(key), value };
 }

@@ -1,5 +1,4 @@
 /** The stores whose recovery is tested, in the form that the child process needs. */
-import { checkDriverVersion } from '../../../adapters/sqlite/driver-version.ts';
 import { BackedLogStore, BlockBackend, type LogStore } from '../../../src/log-store/index.ts';
 
 export type StoreKind = 'sqlite' | 'level' | 'file';
@@ -13,7 +12,6 @@ export async function loadStores(
 ): Promise<(directory: string, safety: StoreSafety) => LogStore> {
   if (kind === 'sqlite') {
     const { default: Database } = await import('better-sqlite3');
-    checkDriverVersion(import.meta.url);
     const { SqliteMedium } = await import('../../../adapters/sqlite/sqlite-medium.ts');
     return (directory, safety) => {
       const synchronous = safety === 'safe' ? 'full' : 'normal';

@@ -315,6 +315,12 @@ int unlink(const char *path) {
   JOURNALLED(int, REAL(unlink)(path), journal_path("unlink", path, ""));
 }
 
+/* fs.rm calls this. The C library's own would call unlink directly, past this library. */
+int remove(const char *path) {
+  int result = unlink(path);
+  return result < 0 && errno == EISDIR ? rmdir(path) : result;
+}
+
 static void journal_rename(const char *from, const char *to) {
   char *first = as_hex(from, strlen(from)), *second = as_hex(to, strlen(to));
   journal_text("%d rename(\"%s\", \"%s\") = 0\n", getpid(), first, second);

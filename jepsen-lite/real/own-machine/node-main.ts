@@ -41,6 +41,7 @@ const { values } = parseArgs({
     data: text,
     set: { type: 'string', multiple: true, default: [] },
     etcd: text,
+    insecure: { type: 'boolean', default: false },
     'hold-level': { type: 'boolean', default: false },
     machine: text,
     workload: text,
@@ -130,8 +131,8 @@ async function start(): Promise<StateMachineNode | HoldfastNode> {
   if (workload === '') return await startOwnMachine(options);
   const { workloads } = await import('../../workloads/index.ts');
   const { machines = {} } = workloads[workload]!();
-  const { 'hold-level': holdLevel, etcd } = values;
-  return await Holdfast.start({ ...options, machines, holdLevel, etcd: etcd === 'on' });
+  const { 'hold-level': holdLevel, etcd, insecure } = values;
+  return await Holdfast.start({ ...options, machines, holdLevel, insecure, etcd: etcd === 'on' });
 }
 
 async function startOwnMachine(options: RegistryNodeOptions): Promise<StateMachineNode> {

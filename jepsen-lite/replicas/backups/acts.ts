@@ -61,7 +61,7 @@ export function killAll(stage: BackupStage): void {
   const ageMs = stage.date - (stage.storage.backups[0]?.savedAt ?? 0);
   if (stage.storage.faults === 0 && ageMs > stage.everyMs + LATE_MS)
     stage.site.violations.report('saves-again', `the newest backup is ${ageMs} ms old`);
-  stage.mayLose = true;
+  stage.mayNeedPerson = true;
   for (const pod of orchestrator.pods) orchestrator.destroy(pod, stage.site.dice.chance(0.3));
 }
 

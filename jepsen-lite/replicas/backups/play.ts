@@ -8,8 +8,8 @@ import { copies } from './copies.ts';
 import type { Platform } from './platform.ts';
 import { blueGreen, cutOff, newName, oldDisks, otherSecret, ownerReturns } from './rivals.ts';
 import type { BackupStage, Group } from './stage.ts';
-import { deploy, frozenStop, kill, restart, restartInOutage, shortLife } from './stories.ts';
-import { shortGrace, staleLeader, stop, successors, survivor } from './stories.ts';
+import { deploy, frozenStop, kill, oneByOne, restart, restartInOutage } from './stories.ts';
+import { shortGrace, shortLife, staleLeader, stop, successors, survivor } from './stories.ts';
 import { checkYielded } from './yielded.ts';
 
 /** `scenario` and `platform` have what the story needs. The seed draws the rest. */
@@ -25,7 +25,7 @@ const STORIES: readonly Story[] = [
   { run: stop },
   { run: staleLeader },
   { run: frozenStop },
-  { run: frozenStop },
+  { run: oneByOne },
   { run: successors },
   { run: shortGrace },
   { run: restart },
@@ -35,8 +35,8 @@ const STORIES: readonly Story[] = [
   { run: survivor },
   { run: blueGreen },
   { run: ownerReturns },
-  { run: cutOff, scenario: { size: 3 }, platform: { lists: 'reachable' } },
-  { run: cutOff, scenario: { size: 2, isEphemeral: true } },
+  { run: cutOff, scenario: { size: 3, voters: 3 }, platform: { lists: 'reachable' } },
+  { run: cutOff, scenario: { size: 3, voters: 3 } },
   { run: oldDisks, scenario: { isInMemory: false } },
   { run: restartInOutage, scenario: { isInMemory: false } },
   { run: otherSecret, platform: { hasSecret: true } },

@@ -69,15 +69,15 @@ export async function cutOff(stage: BackupStage): Promise<Group> {
   return stage.blue;
 }
 
-/** Blue loses the storage, and green takes it. Blue yields, even if green has ended by then. */
+/** Blue loses the storage, and a person gives it to green. Blue yields, even after green's end. */
 export async function ownerReturns(stage: BackupStage): Promise<Group> {
   const { blue, green, storage } = stage;
   const former = stage.witnesses[0]!;
   storage.faultOf = ({ id }) => (id.startsWith(blue.fleet.letter) ? 'fails' : undefined);
-  stage.mayLose = true;
+  stage.mayNeedPerson = true;
   former.isCutOff = true;
   await stage.serves(start(green));
-  stage.mayLose = false;
+  stage.mayNeedPerson = false;
   stage.drainMs = 0;
   const next = stage.site.dice.pick([blue, green]);
   if (next === blue) {
@@ -94,19 +94,17 @@ export async function oldDisks(stage: BackupStage): Promise<Group> {
   const { dice } = stage.site;
   const { orchestrator } = stage.blue;
   const pods = [...orchestrator.pods];
-  stage.mayLose = dice.chance(0.7);
+  stage.mayNeedPerson = dice.chance(0.7);
   orchestrator.hold(pods, 'pending');
   for (const pod of pods) {
-    if (stage.mayLose) pod.process?.kill(dice.chance(0.3));
+    if (stage.mayNeedPerson) pod.process?.kill(dice.chance(0.3));
     else orchestrator.terminate(pod);
   }
   await stage.must('stops-promptly', 'all end', () => pods.every(({ process }) => !process));
   stage.excuseLateFinal();
   orchestrator.detach(pods);
   await stage.serves(stage.blue);
-  // A disk that resumes while the storage fails may serve behind a later epoch.
-  stage.storage.faultOf = () => undefined;
-  stage.mayLose = false;
+  stage.mayNeedPerson = false;
   stage.drainMs = 0;
   if (dice.chance(0.6)) await endAll(stage);
   orchestrator.attach(pods);
@@ -119,7 +117,7 @@ export async function oldDisks(stage: BackupStage): Promise<Group> {
 async function blueYields(stage: BackupStage, pods: readonly Pod[]): Promise<void> {
   const { orchestrator, fleet } = stage.blue;
   const former = stage.witnesses[0]!;
-  orchestrator.expectsOutdated = !fleet.scenario.isEphemeral;
+  orchestrator.expectsOutdated = true;
   const hasYielded = ({ isDeleted, process }: Pod): boolean => {
     if (process === undefined || !fleet.running.has(process.address)) return isDeleted;
     return process.clusterId !== former.clusterId || process.view.lastIndex === 0;

@@ -13,14 +13,16 @@ const TIMERS = { electionTimeoutMs: 1_000, tickMs: 1_000 / 6, heartbeatMs: 1_000
 /** The service of the same seed without backups, less what makes a run long. */
 function scenarioOf(seed: number): Scenario {
   const drawn = drawScenario(seed);
+  const size = Math.min(drawn.size, 5);
   return {
     ...drawn,
-    size: Math.min(drawn.size, 5),
+    size,
+    voters: size < 3 ? 1 : Math.max(3, drawn.voters),
+    isInMemory: seed % 2 === 0,
     isOlder: false,
     omitted: 0,
     fillMs: 0,
     neighborSize: 0,
-    manualRecovery: false,
     settings: { ...drawn.settings, ...TIMERS, voteDelayMs: 15_000 },
     steps: [],
   };

@@ -6,6 +6,7 @@ import { Orchestrator } from '../orchestrator.ts';
 import { HAND_OVER_MS } from '../process.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Site } from '../site.ts';
+import { Person } from './person.ts';
 import { shownBy, START_LIMIT_MS, type Platform } from './platform.ts';
 import { PRIVATE, SimulatedStorage } from './storage.ts';
 import { Witness } from './witness.ts';
@@ -13,8 +14,10 @@ import { Witness } from './witness.ts';
 /** The key identifier of the service's secret. */
 export const SECRET = 'own';
 const POLL_MS = 100;
-/** It covers closed ports that stay listed, a silent owner, and the hold on locks. */
-const HEAL_MS = 240_000;
+/** It covers a person's patience and command, and the hold on locks. */
+const HEAL_MS = 300_000;
+/** A person acts once a service has had no leader for this long. */
+const PATIENCE_MS = 45_000;
 /** It covers a start, stale discovery, an election, and a client's timeout. */
 const WRITE_MS = 40_000;
 
@@ -29,12 +32,13 @@ export class BackupStage {
   readonly blue: Group;
   readonly green: Group;
   readonly storage: SimulatedStorage;
+  readonly person: Person;
   readonly everyMs: number;
   readonly witnesses: Witness[] = [];
   /** The longest drain of a service. */
   drainMs = 0;
-  /** Whether the story may lose the writes after the newest good backup. */
-  mayLose = false;
+  /** Whether disks are lost without a final backup. Only then may the service need the person. */
+  mayNeedPerson = false;
   /** The date before which no write may be lost, whatever the storage has. */
   mustKeepUntil = 0;
   /** The witness of a cluster that has had to yield. */
@@ -53,6 +57,7 @@ export class BackupStage {
     this.blue = this.#group(new Fleet(site, scenario, 'r'), platform);
     this.green = this.#group(new Fleet(site, scenario, 'g'), platform);
     this.storage = new SimulatedStorage(this.blue.fleet, platform.throttlesKeys);
+    this.person = new Person(this.storage);
     world.logged = (line) => this.#logged(line);
   }
 
@@ -97,9 +102,20 @@ export class BackupStage {
 
   /** Waits until the group is ready, writes, has granted both locks, and saves backups. */
   async serves({ fleet, orchestrator }: Group): Promise<void> {
-    await this.must('serves-again', 'all are ready', () => orchestrator.isDone);
-    const [sinceMs, { date }] = [this.site.world.now, this];
+    const { world } = this.site;
+    let helpedAtMs = world.now;
+    const helpIfStuck = (): void => {
+      if (this.person.isReverting) helpedAtMs = world.now;
+      const stuckMs = world.now - Math.max(helpedAtMs, fleet.safety.cluster.ledAtMs);
+      if (this.mayNeedPerson && stuckMs > PATIENCE_MS) this.person.help(fleet, orchestrator);
+    };
+    await this.must('serves-again', 'all are ready', () => {
+      helpIfStuck();
+      return orchestrator.isDone;
+    });
+    const [sinceMs, { date }] = [world.now, this];
     await this.must('serves-again', 'the cluster serves', () => {
+      helpIfStuck();
       const last = this.witnesses.at(-1);
       return last?.fleet === fleet && last.wroteAtMs > sinceMs && last.grants.size === 2;
     });
@@ -116,7 +132,7 @@ export class BackupStage {
 
   /** The longest drain leaves the final backup 7 s, which the storage's faults may use up. */
   excuseLateFinal(): void {
-    this.mayLose ||= this.drainMs === HAND_OVER_MS && this.#lacksFinal;
+    this.mayNeedPerson ||= this.drainMs === HAND_OVER_MS && this.#lacksFinal;
   }
 
   checkClusterLasts(during: string): void {
@@ -174,8 +190,9 @@ export class BackupStage {
     const { clusterId = '' } = fleet.safety.cluster.membership ?? {};
     if (clusterId === '' || this.witnesses.some((one) => one.clusterId === clusterId)) return;
     const { keptUntil = Infinity } = this.#begins ?? {};
-    for (const one of this.mayLose ? this.witnesses : [])
+    for (const one of this.person.hasActed ? this.witnesses : [])
       one.writes = one.writes.filter(({ date }) => date < Math.max(keptUntil, this.mustKeepUntil));
+    this.person.hasActed = false;
     this.witnesses.push(new Witness(fleet, clusterId, this.witnesses));
   }
 

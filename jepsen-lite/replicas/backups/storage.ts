@@ -70,16 +70,17 @@ export class SimulatedStorage {
   }
 
   /** Cuts the newest backup short, or changes a bit of it, unless it is the only one. */
-  damageNewest(): void {
+  damageNewest(): BackupFile | undefined {
     const { dice } = this.#fleet;
     const [newest, older] = this.backups;
-    if (newest === undefined || older === undefined) return;
+    if (newest === undefined || older === undefined) return undefined;
     const [bytes, at] = [Buffer.from(this.#files.get(newest.name)!), dice.below(newest.bytes)];
     bytes[at]! ^= 1 << dice.below(8);
     this.#files.set(newest.name, dice.chance(0.5) ? bytes : bytes.subarray(0, at));
     this.#damaged.add(newest.name);
     this.#fleet.met('damaged');
     this.#fleet.note(`${newest.name} is damaged at byte ${at}`);
+    return newest;
   }
 
   /** Returns one process's client. A request that it has sent takes effect despite an abort. */

@@ -1,4 +1,5 @@
 /** What happens to replicas with backups. Each story resolves to the group that must serve then. */
+import type { LoggedMembership } from '../../../src/raft/index.ts';
 import { templateOf, type Pod } from '../orchestrator.ts';
 import { HAND_OVER_MS } from '../process.ts';
 import { disturbStorage, killAll, PROMPT_MS, removeStorage } from './acts.ts';
@@ -20,12 +21,23 @@ async function startAgain(stage: BackupStage): Promise<Group> {
   const awayMs = dice.between(5_000, 45_000);
   if (trouble === 'faults') disturbStorage(stage);
   if (trouble === 'away') removeStorage(stage, awayMs);
-  if (trouble === 'damage') stage.storage.damageNewest();
-  stage.mayLose ||= trouble === 'damage';
+  if (trouble === 'damage' && stage.storage.damageNewest()?.isFinal) await revertDamaged(stage);
   start(stage.blue);
   if (trouble === 'away') await stage.pass(awayMs);
   stage.checkPublicTexts();
   return stage.blue;
+}
+
+/** A damaged final backup fails the start, until a person chooses the one before it. */
+async function revertDamaged(stage: BackupStage): Promise<void> {
+  const { fleet, orchestrator } = start(stage.blue);
+  orchestrator.expectsDamage = true;
+  await stage.must('writes-kept', 'the start fails', () => 'damageRejected' in fleet.situations);
+  orchestrator.size = 0;
+  await stage.must('stops-promptly', 'all end', () => orchestrator.isDone);
+  stage.storage.faultOf = () => undefined;
+  stage.person.revert(fleet);
+  await stage.must('serves-again', 'the revert ends', () => !stage.person.isReverting);
 }
 
 /** Waits for some moment of a stop, often that of the final upload. */
@@ -50,6 +62,20 @@ export async function stop(stage: BackupStage): Promise<Group> {
   return await startAgain(stage);
 }
 
+/** An operator stops one host after the other. The last voters stop without a majority. */
+export async function oneByOne(stage: BackupStage): Promise<Group> {
+  const { orchestrator } = stage.blue;
+  stage.drainMs = Math.min(stage.drainMs, 3_000);
+  orchestrator.size = 0;
+  const pods = stage.site.dice.shuffled(orchestrator.pods);
+  for (const pod of pods) pod.isExtra = true;
+  for (const pod of pods) {
+    orchestrator.delete(pod);
+    await stage.must('stops-promptly', 'one ends', () => !orchestrator.pods.includes(pod));
+  }
+  return start(stage.blue);
+}
+
 export async function kill(stage: BackupStage): Promise<Group> {
   killAll(stage);
   return await startAgain(stage);
@@ -64,7 +90,7 @@ export async function shortGrace(stage: BackupStage): Promise<Group> {
   await stage.until(signalAll(stage, dice.pick([0, 300])), graceMs);
   const isPromised = graceMs >= LEAST_GRACE_MS && stage.storage.faults === 0;
   if (isPromised) stage.mustKeepUntil = stage.date - UNSAVED_MS;
-  stage.mayLose = true;
+  stage.mayNeedPerson = true;
   for (const pod of orchestrator.pods) orchestrator.destroy(pod, false);
   return start(stage.blue);
 }
@@ -103,6 +129,8 @@ export async function successors(stage: BackupStage): Promise<Group> {
     removeStorage(stage, 30_000);
     await stage.pass(dice.between(0, 4_000));
   } else await duringStop(stage);
+  // Successors that come too late for a majority prevent the final backup.
+  stage.mayNeedPerson = stage.drainMs === HAND_OVER_MS;
   start(stage.blue);
   await stage.must('stops-promptly', 'all end', haveEnded);
   return stage.blue;
@@ -111,31 +139,41 @@ export async function successors(stage: BackupStage): Promise<Group> {
 /** Each process restarts on its store: while others may still stop, and again after a downtime. */
 export async function restart(stage: BackupStage): Promise<Group> {
   const { orchestrator } = stage.blue;
+  const { isInMemory } = stage.blue.fleet.scenario;
   const haveEnded = signalAll(stage, stage.site.dice.pick([0, 300, 5_000]), true);
+  // The first to return prevents the final backup, and is no majority.
+  stage.mayNeedPerson = isInMemory;
   await stage.must('stops-promptly', 'all end', haveEnded);
   await stage.serves(stage.blue);
   const pods = [...orchestrator.pods];
   orchestrator.hold(pods, 'down');
-  stage.mayLose = stage.blue.fleet.scenario.isInMemory;
   for (const { process } of pods) process?.kill(false);
   await stage.pass(DOWNTIME_MS);
   orchestrator.hold(pods, undefined);
   await stage.serves(stage.blue);
-  stage.mayLose = false;
+  stage.mayNeedPerson = false;
   return await stage.site.dice.pick([stop, kill])(stage);
 }
 
-/** All processes restart on intact disks, and have to serve before the storage returns. */
+/**
+ * All restart on their disks without the storage. They serve after a crash, but a write would be
+ * missing in a final backup.
+ */
 export async function restartInOutage(stage: BackupStage): Promise<Group> {
   const { dice } = stage.site;
-  const { orchestrator } = stage.blue;
+  const { orchestrator, fleet } = stage.blue;
   const pods = [...orchestrator.pods];
   orchestrator.hold(pods, 'pending');
-  if (dice.chance(0.5)) await stage.must('stops-promptly', 'all end', signalAll(stage, 300, true));
+  const isOrderly = dice.chance(0.5);
+  const membership: LoggedMembership | undefined = fleet.safety.cluster.membership;
+  const isOpen = !isOrderly && membership?.seal === 'open';
+  if (isOrderly) await stage.must('stops-promptly', 'all end', signalAll(stage, 300, true));
   for (const { process } of pods) process?.kill(dice.chance(0.3));
   removeStorage(stage, Infinity);
   orchestrator.hold(pods, undefined);
-  await stage.writes(stage.blue);
+  await stage.pass(DOWNTIME_MS);
+  if (isOpen && !fleet.scenario.isInMemory) await stage.writes(stage.blue);
+  if (dice.chance(0.5)) killAll(stage);
   stage.storage.faultOf = () => undefined;
   await stage.serves(stage.blue);
   await stopAll(stage);
@@ -178,13 +216,12 @@ export async function deploy(stage: BackupStage): Promise<Group> {
 /** One replica survives, which has been cut off for a while, or is a spare. */
 export async function survivor(stage: BackupStage): Promise<Group> {
   const { dice, network } = stage.site;
-  const { orchestrator, fleet } = stage.blue;
+  const { orchestrator } = stage.blue;
   const pods = dice.shuffled(orchestrator.pods);
   const kept: Pod | undefined = pods.find(({ process }) => !process?.node) ?? pods[0];
-  if (!fleet.scenario.isEphemeral) return await kill(stage);
   network.sideOf = (id) => id === kept?.process?.id;
   await stage.pass(dice.between(0, 8_000));
-  stage.mayLose = true;
+  stage.mayNeedPerson = true;
   for (const pod of pods) if (pod !== kept) orchestrator.destroy(pod, false);
   await stage.pass(100);
   network.sideOf = undefined;

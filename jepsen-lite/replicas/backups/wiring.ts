@@ -34,16 +34,10 @@ export function registryOf({ stateMachine }: Application): RegistryStateMachine 
   return stateMachine as RegistryStateMachine;
 }
 
-export function backupsOf(
-  replica: { readonly id: string; readonly incarnation: SimulatedProcess },
-  fleet: FleetBackups,
-  world: World,
-  storage: BackupStorage,
-): AutoBackups {
-  const { incarnation: own, id } = replica;
-  // Promises wait for these timers, unlike for those of a node.
+/** Promises wait for its timers, unlike for those of a node. */
+export function wakingEnvironment(own: SimulatedProcess, world: World): Environment {
   const waking = (callback: () => void) => (): void => (world.wakeFully(), callback());
-  const environment: Environment = {
+  return {
     now: () => own.now(),
     date: () => own.date(),
     random: () => own.random(),
@@ -52,6 +46,16 @@ export function backupsOf(
     setTimer: (ms, callback) => own.setTimer(ms, waking(callback)),
     defer: (callback) => own.defer(waking(callback)),
   };
+}
+
+export function backupsOf(
+  replica: { readonly id: string; readonly incarnation: SimulatedProcess },
+  fleet: FleetBackups,
+  world: World,
+  storage: BackupStorage,
+): AutoBackups {
+  const { incarnation, id } = replica;
+  const environment = wakingEnvironment(incarnation, world);
   const names = { clusterName: CLUSTER_NAME, host: `${PRIVATE}-${id}` };
   const { everyMs, secrets, adopts } = fleet;
   const settings = {

@@ -94,8 +94,7 @@ export class Witness {
     const lock = await this.#registry.lock(name);
     for (const other of this.isCutOff ? [this] : this.#all) {
       const { token = 0, signal } = other.grants.get(name) ?? {};
-      // After a release that has failed, the same client gets its grant again.
-      if (token > lock.token || (token === lock.token && other !== this))
+      if (token >= lock.token)
         violations.report('tokens-grow', `the token ${lock.token} follows the token ${token}`);
       if (other !== this && !other.isCutOff && signal?.aborted === false)
         violations.report('one-holder', `the lock '${name}' is held in two clusters`);

@@ -28,7 +28,6 @@ export function peakOf(seed: number, given: Partial<Peak> | undefined): Peak | u
 /** Three replicas with no other trouble. */
 export function busyService(seed: number, peak: Peak): Partial<Scenario> {
   const dice = new RandomSource(randomFor(seed, 'busy service'));
-  const store = dice.pick(['memory', 'ephemeral', 'persistent']);
   return {
     size: 3,
     voters: 3,
@@ -36,9 +35,7 @@ export function busyService(seed: number, peak: Peak): Partial<Scenario> {
     omitted: 0,
     fillMs: 0,
     neighborSize: 0,
-    isEphemeral: store !== 'persistent',
-    isInMemory: store === 'memory',
-    manualRecovery: false,
+    isInMemory: dice.chance(1 / 3),
     settings: { ...TIMERS, voteDelayMs: 15_000 },
     steps: [
       { change: { type: 'create' }, faultsMs: 0 },

@@ -13,7 +13,7 @@ import { Counters } from './counters.ts';
 const SETTLE_MS = 300_000;
 /** The clients write for this long before the load begins. */
 const WARM_UP_MS = 2_000;
-/** The longest load after a kill. It outlasts the wait before survivors recover a cluster. */
+/** The longest load after a kill. */
 const MAX_LOAD_AFTER_KILL_MS = 90_000;
 
 type BusyStage = Pick<Stage, 'fleet' | 'orchestrator' | 'until'>;

@@ -2,14 +2,14 @@
  * A test of progress at the end of a run. Random faults may leave no majority, so they permit no
  * bound. Here the healed cluster meets one fault at a time, and clients have their defaults.
  */
-import { embeddedRegistry } from '../../../src/client/embedded.ts';
+import { clientOn } from '../../../src/client/client-on-route.ts';
 import { SILENCE_MS } from '../../../src/client/link/connection.ts';
 import { registrySettings } from '../../../src/client/values/settings.ts';
 import { bothDirections } from '../../faults/partition-links.ts';
-import { CLUSTER_NAME } from '../application.ts';
 import type { ClientNetwork, Route, SimulatedClient } from '../client-network.ts';
 import type { SimulatedCluster } from '../cluster.ts';
 import type { SimulatedNode } from '../node.ts';
+import { routeTo } from '../own-route.ts';
 import { channelsTo } from '../programs/nodes.ts';
 import { ProgramThread } from '../programs/thread.ts';
 import { RandomSource, randomFor } from '../random.ts';
@@ -72,15 +72,10 @@ export class DialingTrial {
     const thread = this.#newThread(`the program of ${node.id}`, node);
     const others = this.#clients.addBeside(thread.name, []).othersOf(node.id, thread)!;
     others.isCounted = false;
-    const { registry } = embeddedRegistry({
-      openChannel: channelsTo({ node, thread }),
-      nodeId: node.id,
-      clusterName: CLUSTER_NAME,
-      environment: thread,
-      settings: registrySettings({ sessionTtl: this.#ttlMs }),
-      tls: undefined,
-      others,
-    });
+    const settings = registrySettings({ sessionTtl: this.#ttlMs });
+    const own = { environment: thread, settings };
+    const route = routeTo(node, channelsTo({ node, thread }), own, others);
+    const { registry } = clientOn(route, thread, settings);
     this.#witnesses.add(new Witness(thread, registry));
     await this.#getReady();
     const both = bothDirections([node.id], [this.#cluster.leader()?.id ?? '']);
@@ -162,7 +157,9 @@ export class DialingTrial {
 
   #addClient(name: string, route: Route): SimulatedClient {
     const [thread, client] = [this.#newThread(name), this.#clients.addBeside(name, [], route)];
-    const { registry } = client.connect(thread, { sessionTtl: this.#ttlMs }, TIMEOUTS);
+    const options = { sessionTtl: this.#ttlMs };
+    const connected = client.connect(thread, options, TIMEOUTS);
+    const { registry } = clientOn(connected, thread, registrySettings(options));
     this.#witnesses.add(new Witness(thread, registry));
     return client;
   }

@@ -1,20 +1,18 @@
 /**
- * What `Holdfast.start` returns, around a simulated node. The clients, `Leaderships` and the
- * steps of a stop are the real code. The node itself keeps running until the program exits.
+ * The backends of simulated nodes. The handle around them is the real code, with its client,
+ * leaderships and stop. The node itself keeps running until the program exits.
  */
-import { HoldfastError, type StopPlan } from '../../../src/base/index.ts';
-import { embeddedRegistry } from '../../../src/client/embedded.ts';
+import { HoldfastError } from '../../../src/base/index.ts';
 import type { OtherNodes } from '../../../src/client/link/detour.ts';
+import type { OwnNode } from '../../../src/client/link/own-endpoint.ts';
 import type { RegistrySettings } from '../../../src/client/values/settings.ts';
-import { ClientNode, type ClientNodeEnvironment } from '../../../src/embed/client-node.ts';
-import { Leaderships, type LeadingNode } from '../../../src/embed/leaderships.ts';
-import { LocalMachines } from '../../../src/embed/local-machines.ts';
-import { NodeStop, type Stoppable } from '../../../src/embed/node-stop.ts';
-import type { HoldfastNode } from '../../../src/embed/registry-node.ts';
-import type { LeaderLease, LogLevel, NodeStatus } from '../../../src/node/index.ts';
+import type { Backend, NodeControls, OpenBackend } from '../../../src/embed/backends/backend.ts';
+import { Leaderships } from '../../../src/embed/leaderships.ts';
+import type { ThreadRoute } from '../../../src/embed/thread/environment.ts';
+import type { LeaderLease } from '../../../src/node/index.ts';
 import type { ChannelEvents, OpenChannel } from '../../../src/protocol/index.ts';
-import { CLUSTER_NAME } from '../application.ts';
 import type { SimulatedNode } from '../node.ts';
+import { routeTo } from '../own-route.ts';
 import type { ProgramThread } from './thread.ts';
 
 /** The node's setting `stopTimeoutMs`. It is short, so that runs reach the end of a stuck stop. */
@@ -22,19 +20,13 @@ export const STOP_TIMEOUT_MS = 200;
 /** A replica's option `handOver`. */
 export const HAND_OVER_MS = 1_500;
 
-/** The members of a `HoldfastNode` that programs and the code of a Worker use. */
-export type HostedNode = Pick<
-  HoldfastNode,
-  'id' | 'address' | 'registry' | 'jobs' | 'stopped' | 'status' | 'leaderships' | 'stop'
-> &
-  Stoppable;
-
 export interface HostedParts {
   readonly node: SimulatedNode;
   /** The thread that the node shares with its own client. */
   readonly thread: ProgramThread;
   readonly settings: RegistrySettings;
-  readonly connect: ClientNodeEnvironment['connect'];
+  /** Returns the route of a network client on that thread. */
+  readonly connect: (own: OwnNode) => ThreadRoute;
   /** The members to use while the node is cut off from the leader. */
   readonly others?: OtherNodes | undefined;
   /** Asks the leader to transfer its leadership. Returns false if that is not possible now. */
@@ -83,93 +75,56 @@ function waking(lease: LeaderLease, { world }: ProgramThread): LeaderLease {
   };
 }
 
-/** A node with fixed peers. Like the real one, it closes its own client when it stops. */
-export function embeddedNode(parts: HostedParts): HostedNode & LeadingNode {
-  const { node, thread, settings } = parts;
-  const leaderships = leadershipsOf(parts);
-  const { registry } = embeddedRegistry({
-    openChannel: channelsTo(parts),
-    nodeId: node.id,
-    clusterName: CLUSTER_NAME,
-    environment: thread,
-    settings,
-    tls: undefined,
-    ...(parts.others && { others: parts.others }),
-  });
-  let onStopped!: (why: undefined) => void;
-  const effects = new LocalMachines(notSimulated, leaderships, notSimulated, thread.timers);
-  const stopper = new NodeStop(
-    { handOverMs: undefined, stopTimeoutMs: STOP_TIMEOUT_MS },
-    {
-      now: () => thread.now(),
-      program: { client: () => registry, effects, leaderships },
-      leave: () => Promise.resolve(onStopped(undefined)),
-    },
-  );
+export function backendOf(mode: 'fixed' | 'replica', parts: HostedParts): Backend {
+  const handOverMs = mode === 'replica' ? HAND_OVER_MS : undefined;
   return {
-    id: node.id,
-    address: node.address,
-    registry,
-    jobs: registry.jobs,
-    stopped: new Promise((resolve) => (onStopped = resolve)),
-    status: () => node.raft.status(),
-    leading: leaderships,
-    leaderships: (options) => leaderships.read(options),
-    stopper,
-    stop: () => stopper.stop(),
+    mode,
+    description: '',
+    isEphemeral: false,
+    stop: { handOverMs, stopTimeoutMs: STOP_TIMEOUT_MS },
+    open: () => Promise.resolve(mode === 'replica' ? memberReplica(parts) : fixedPeer(parts)),
   };
 }
 
-/**
- * A replica that is a member for good, so its hand-over moves only the leadership. Its registry
- * follows the leader.
- */
-export class MemberReplica extends ClientNode {
-  readonly stopped: Promise<undefined>;
-  readonly certificateExpiresAt = undefined;
-  logLevel: LogLevel = 'info';
-  readonly #parts: HostedParts;
-  #onStopped!: (why: undefined) => void;
+function fixedPeer(parts: HostedParts): OpenBackend {
+  const { node, thread: environment, settings, others } = parts;
+  const route = routeTo(node, channelsTo(parts), { environment, settings }, others);
+  return { ...route, node: controlsOf(parts), others, leave: () => Promise.resolve() };
+}
 
-  constructor(parts: HostedParts) {
-    const { node, thread, connect, settings } = parts;
-    const { id, address } = node;
-    const leaderships = leadershipsOf(parts);
-    const machines = new LocalMachines(notSimulated, leaderships, notSimulated, thread.timers);
-    const environment = { client: thread, connect };
-    const stop = { handOverMs: HAND_OVER_MS, stopTimeoutMs: STOP_TIMEOUT_MS };
-    super({ environment, id, address, leaderships, machines, stop });
-    this.#parts = parts;
-    this.stopped = new Promise((resolve) => (this.#onStopped = resolve));
-    const cluster = { clusterName: CLUSTER_NAME, clusterId: '', tls: undefined };
-    const open = (events: ChannelEvents) => node.openOwn(eventsOn(thread, events));
-    this.connect(() => this.members(), { ...cluster, registry: settings, own: { address, open } });
-  }
+/** A replica that is a member for good, so its hand-over moves only the leadership. */
+function memberReplica(parts: HostedParts): OpenBackend {
+  const { node, thread, connect, transfer } = parts;
+  const open = (events: ChannelEvents) => node.openOwn(eventsOn(thread, events));
+  const own = { address: node.address, open };
+  const leads = (): boolean => node.raft.status().role === 'leader';
+  return {
+    ...connect(own),
+    node: controlsOf(parts),
+    replica: { own, addresses: () => [] },
+    announceLeaving: () => void (leads() && transfer()),
+    // A leader waits for a successor that never comes.
+    leave: ({ handOverMs }) =>
+      new Promise((resolve) => (leads() ? thread.setTimer(handOverMs, resolve) : resolve())),
+  };
+}
 
-  status(): NodeStatus {
-    return this.#parts.node.raft.status();
-  }
-
-  hurryBackups(): void {
-    // These nodes have none.
-  }
-
-  announceLeaving(): void {
-    if (this.status().role === 'leader') this.#parts.transfer();
-  }
-
-  /** A leader waits for a successor that never comes. */
-  protected leave({ handOverMs }: StopPlan): void {
-    const end = (): void => this.#onStopped(undefined);
-    if (this.status().role === 'leader') this.#parts.thread.setTimer(handOverMs, end);
-    else end();
-  }
-
-  readonly metrics: () => never = notSimulated;
-  readonly log: () => never = notSimulated;
-  readonly waitForLeader: () => never = notSimulated;
-  readonly saveSnapshot: () => never = notSimulated;
-  readonly renewCertificates: () => never = notSimulated;
+function controlsOf(parts: HostedParts): NodeControls {
+  const { node, thread, transfer } = parts;
+  return {
+    id: node.id,
+    address: node.address,
+    leading: leadershipsOf(parts),
+    log: { level: 'info', write: (level, line) => thread.log(level, line) },
+    status: () => node.raft.status(),
+    transfer: () => Promise.resolve(transfer()),
+    metrics: notSimulated,
+    change: notSimulated,
+    waitForLeader: notSimulated,
+    saveSnapshot: notSimulated,
+    certificateExpiresAt: notSimulated,
+    renewCertificates: notSimulated,
+  };
 }
 
 function notSimulated(): never {

@@ -31,6 +31,9 @@ export class SimulatedPort extends EventEmitter {
     this.#other.#deliver('message', message instanceof Uint8Array ? Buffer.from(message) : message);
   }
 
+  /** Does nothing: no simulated port keeps a process alive. */
+  unref(): void {}
+
   /** Closes both ports. Each gets the messages that were sent before, and then `close`. */
   close(): void {
     if (this.#isClosed) return;

@@ -1,16 +1,21 @@
 /** One process of a user: a client, or a program with a node in it. */
 import { unreachable } from '../../../src/base/index.ts';
-import type { NodeBoundClient } from '../../../src/client/connect.ts';
+import { clientOn } from '../../../src/client/client-on-route.ts';
 import type { Jobs, Registry, RegistryOptions } from '../../../src/client/index.ts';
-import { registrySettings, type ConnectSettings } from '../../../src/client/values/settings.ts';
+import type { OtherNodes } from '../../../src/client/link/detour.ts';
+import type { OwnNode } from '../../../src/client/link/own-endpoint.ts';
+import { registrySettings, type RegistrySettings } from '../../../src/client/values/settings.ts';
+import type { Backend, BackendFacts, OpenBackend } from '../../../src/embed/backends/backend.ts';
 import type { NodeLeadership } from '../../../src/embed/leaderships.ts';
+import { StartedNode } from '../../../src/embed/registry-node.ts';
+import type { ThreadRoute } from '../../../src/embed/thread/environment.ts';
 import { hasWorker, type ProgramFault, type ProgramKind } from '../../checkers/callers/records.ts';
 import { OWN_TTL_MS, type Program } from '../../workloads/holds/programs.ts';
 import type { SimulatedClient } from '../client-network.ts';
 import type { SimulatedCluster } from '../cluster.ts';
 import type { SimulatedNode } from '../node.ts';
 import { randomByTime } from '../random.ts';
-import { embeddedNode, MemberReplica, type HostedNode } from './nodes.ts';
+import { backendOf } from './nodes.ts';
 import { ProgramThread } from './thread.ts';
 import { SimulatedWorker } from './worker.ts';
 
@@ -56,7 +61,8 @@ export class SimulatedProgram implements Program {
   readonly #parts: ProgramParts;
   readonly #thread: ProgramThread;
   readonly #atEnd: (() => void)[] = [];
-  #hosted: HostedNode | undefined = undefined;
+  readonly #settings: RegistrySettings;
+  #hosted: StartedNode | undefined = undefined;
 
   constructor(parts: ProgramParts) {
     const { name, kind, node, client } = parts;
@@ -64,6 +70,7 @@ export class SimulatedProgram implements Program {
     this.kind = kind;
     this.node = node?.id;
     this.#parts = parts;
+    this.#settings = registrySettings(parts.options ?? OPTIONS);
     const process = node?.incarnation ?? client.incarnation;
     // With a Worker, the node's process stands for that thread: when it pauses, the Worker sticks.
     // Only a frozen process stops both threads.
@@ -82,7 +89,9 @@ export class SimulatedProgram implements Program {
   async start(): Promise<boolean> {
     const { node } = this.#parts;
     if (node === undefined) {
-      ({ registry: this.registry, jobs: this.jobs } = this.#connect(this.#thread));
+      const { registry } = clientOn(this.#connect(this.#thread), this.#thread, this.#settings);
+      this.registry = registry;
+      this.jobs = registry.jobs;
       return true;
     }
     const hosted = await Promise.race([this.#host(node), this.ended]);
@@ -94,33 +103,51 @@ export class SimulatedProgram implements Program {
     return true;
   }
 
-  async #host(node: SimulatedNode): Promise<HostedNode | undefined> {
-    const { kind, name, cluster, faults } = this.#parts;
+  async #host(node: SimulatedNode): Promise<StartedNode | undefined> {
+    if (hasWorker(this.kind)) return await this.#hostInWorker(node);
+    const thread = this.#thread;
+    node.onEnd = () => this.#end();
+    const others = this.#parts.client.othersOf(node.id, thread);
+    this.#atEnd.push(() => others?.channels.forEach((channel) => channel.close()));
+    const backend = this.#backendOf(node, thread, others);
+    const events = { signal: new AbortController().signal, hosts: () => undefined };
+    return this.#nodeOn(await backend.open(events), backend);
+  }
+
+  #backendOf(node: SimulatedNode, thread: ProgramThread, others?: OtherNodes): Backend {
+    const isReplica = this.kind === 'replica' || this.kind === 'replicaInWorker';
+    return backendOf(isReplica ? 'replica' : 'fixed', {
+      node,
+      thread,
+      settings: this.#settings,
+      connect: (own) => this.#connect(thread, own),
+      others,
+      transfer: () => this.#parts.faults.transfer(),
+    });
+  }
+
+  #nodeOn(opened: OpenBackend, facts: BackendFacts): StartedNode {
+    const thread = this.#thread;
+    const log = { warn: (line: string) => thread.log('warn', line) };
+    const clock = { environment: thread, timers: thread.timers };
+    const parts = { name: this.name, settings: this.#settings, ...clock, log };
+    return new StartedNode(opened, facts, parts);
+  }
+
+  async #hostInWorker(node: SimulatedNode): Promise<StartedNode | undefined> {
+    const { name, cluster, faults } = this.#parts;
     const program = this.#thread;
-    const settings = registrySettings(this.#parts.options ?? OPTIONS);
-    const connect = ({ own }: ConnectSettings): NodeBoundClient => this.#connect(program, own);
-    const transfer = (): boolean => faults.transfer();
-    if (!hasWorker(kind)) {
-      node.onEnd = () => this.#end();
-      const others = this.#parts.client.othersOf(node.id, program);
-      this.#atEnd.push(() => others?.channels.forEach((channel) => channel.close()));
-      const parts = { node, thread: program, settings, connect, transfer, others };
-      return kind === 'replica' ? new MemberReplica(parts) : embeddedNode(parts);
-    }
     const thread = this.#newThread(`Worker of ${name}`, () => node.incarnation);
     const { electionTimeoutMs = 1_000 } = {
       ...cluster.configuration.settings,
       ...cluster.at(node.id).settings,
     };
     const worker = new SimulatedWorker({
-      node,
       thread,
       program,
-      settings,
-      connect,
-      transfer,
-      connectInWorker: () => this.#connect(thread),
-      isReplica: kind === 'replicaInWorker',
+      settings: this.#settings,
+      connect: (own) => this.#connect(program, own),
+      backend: this.#backendOf(node, thread),
       electionTimeoutMs,
       terminate: () => void faults.endNode(node),
     });
@@ -129,10 +156,11 @@ export class SimulatedProgram implements Program {
       else worker.died();
     };
     // A Worker that dies meanwhile makes the start reject.
-    return await worker.start().catch((error: unknown) => {
+    const opened = await worker.start().catch((error: unknown) => {
       if (!node.incarnation.over) throw error;
       return undefined;
     });
+    return opened && this.#nodeOn(opened, opened.facts);
   }
 
   #newThread(name: string, follows: ConstructorParameters<typeof ProgramThread>[3]): ProgramThread {
@@ -143,18 +171,12 @@ export class SimulatedProgram implements Program {
     return thread;
   }
 
-  /** Returns a network client with the members that a `ClientNode` uses for locks. */
-  #connect(thread: ProgramThread, own?: ConnectSettings['own']): NodeBoundClient {
+  /** Returns the route of a network client. */
+  #connect(thread: ProgramThread, own?: OwnNode): ThreadRoute {
     const { client: machine, options = OPTIONS, only } = this.#parts;
-    const { registry, link, disconnect } = machine.connect(thread, options, { only, own });
+    const { disconnect, ...route } = machine.connect(thread, options, { only, own });
     this.#atEnd.push(disconnect);
-    const client: Pick<NodeBoundClient, 'registry' | 'jobs' | 'close' | 'nodeFailed'> = {
-      registry,
-      jobs: registry.jobs,
-      close: () => registry.close(),
-      nodeFailed: (why) => link.giveUp(`its node stopped: ${why}`),
-    };
-    return client as NodeBoundClient;
+    return route;
   }
 
   leaderships(): AsyncIterable<NodeLeadership> | undefined {

@@ -4,23 +4,21 @@
  */
 import { EventEmitter } from 'node:events';
 import type { MessageChannel } from 'node:worker_threads';
+import type { Backend } from '../../../src/embed/backends/backend.ts';
+import { BackendHost } from '../../../src/embed/thread/backend-host.ts';
 import type { Hello } from '../../../src/embed/thread/contract.ts';
 import type { ProgramEnvironment, ThreadClock } from '../../../src/embed/thread/environment.ts';
-import { NodeHost, type ServedNode } from '../../../src/embed/thread/node-host.ts';
-import { ThreadNode } from '../../../src/embed/thread/thread-node.ts';
-import { WorkerLink } from '../../../src/embed/thread/worker-link.ts';
-import { NodeLogger } from '../../../src/node/index.ts';
-import { channelsTo, embeddedNode, HAND_OVER_MS, MemberReplica, STOP_TIMEOUT_MS } from './nodes.ts';
-import type { HostedNode, HostedParts } from './nodes.ts';
+import { openInWorker, type WorkerBackend } from '../../../src/embed/thread/worker-backend.ts';
+import { defaultSettings, NodeLogger } from '../../../src/node/index.ts';
+import { CLUSTER_NAME } from '../application.ts';
+import type { HostedParts } from './nodes.ts';
 import { asChannel, PORT_DELAY_MS, SimulatedPort } from './ports.ts';
 import type { ProgramThread } from './thread.ts';
 
-export interface WorkerParts extends HostedParts {
-  /** The program's thread; `thread` is the Worker's. */
+export interface WorkerParts extends Pick<HostedParts, 'thread' | 'settings' | 'connect'> {
+  /** The program's thread, on which `connect` works; `thread` is the Worker's. */
   readonly program: ProgramThread;
-  /** Connects the replica's own client, on the Worker's thread. */
-  readonly connectInWorker: HostedParts['connect'];
-  readonly isReplica: boolean;
+  readonly backend: Backend;
   readonly electionTimeoutMs: number;
   /** Ends the node, since the program has terminated the Worker. */
   readonly terminate: () => void;
@@ -40,12 +38,12 @@ export class SimulatedWorker extends EventEmitter {
   }
 
   /** Does what `Holdfast.start` does with the option `thread`. */
-  async start(): Promise<HostedNode> {
+  start(): Promise<WorkerBackend> {
     const { program, connect, settings } = this.#parts;
     const environment: ProgramEnvironment = {
       ...clockOf(program),
       client: program,
-      connect,
+      replicaRoute: ({ own }) => connect(own),
       worker: this,
       openPorts: () => this.#openPorts(),
       sendHello: (hello) => {
@@ -54,11 +52,8 @@ export class SimulatedWorker extends EventEmitter {
       },
     };
     const log = new NodeLogger({ log: (level, line) => program.log(level, line) });
-    const link = new WorkerLink(environment, log, false);
-    // A read would block in real time. Without peers, the program opens no socket for a detour.
-    const read = link.read.bind(link);
-    link.read = (name) => (name === 'peers' ? undefined : read(name));
-    return new ThreadNode(environment, link, await link.start(undefined), settings);
+    const events = { signal: new AbortController().signal, hosts: () => undefined };
+    return openInWorker({ thread: environment, settings, log }, events);
   }
 
   terminate(): void {
@@ -84,19 +79,15 @@ export class SimulatedWorker extends EventEmitter {
 
   /** Does what `Holdfast.serveThread` does with the `Hello`. */
   #serve(hello: Hello): void {
-    const { thread, electionTimeoutMs } = this.#parts;
+    const { thread, backend, electionTimeoutMs } = this.#parts;
     for (const port of [hello.calls, hello.reads] as unknown[]) {
       if (port instanceof SimulatedPort) port.owner = thread;
     }
-    const options = { settings: { electionTimeoutMs, stopTimeoutMs: STOP_TIMEOUT_MS } };
-    const start = (): Promise<ServedNode> => Promise.resolve(this.#served());
-    thread.run(() => new NodeHost(clockOf(thread), hello, options, start).announce());
-  }
-
-  #served(): ServedNode {
-    const parts = { ...this.#parts, connect: this.#parts.connectInWorker };
-    if (parts.isReplica) return { node: new MemberReplica(parts), handOverMs: HAND_OVER_MS };
-    const server = { service: { openChannel: channelsTo(parts) } };
-    return { node: embeddedNode(parts), server } as unknown as ServedNode;
+    const settings = { ...defaultSettings, electionTimeoutMs };
+    const server = { clusterName: CLUSTER_NAME, settings, machines: [], tls: undefined };
+    const setup = { server, registry: this.#parts.settings };
+    const log = new NodeLogger({ log: (level, line) => thread.log(level, line) });
+    const hosted = { backend, setup, log, environment: thread };
+    thread.run(() => void new BackendHost(clockOf(thread), hello, () => hosted));
   }
 }

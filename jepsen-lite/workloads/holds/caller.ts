@@ -46,7 +46,8 @@ const MAX_WORK_MS = 30;
 const AFTER_FAULT_MS = 400;
 /** Longer than the time that `stop` gives to functions. */
 export const STUBBORN_MS = 3_500;
-const END_ATTEMPTS = 3;
+/** The share of ends whose response is lost with the connection, and the longest outage then. */
+const CUT_END = { share: 0.15, maxOutageMs: 600 };
 
 export class LockCaller {
   readonly #running: RunningProgram;
@@ -55,7 +56,7 @@ export class LockCaller {
   readonly #id: number;
   readonly #use: SessionUse;
   readonly #holds: OpenHold[] = [];
-  /** The holds whose end has failed. */
+  /** The holds whose end has failed. It is not repeated, since one call must be enough. */
   readonly #unended: OpenHold[] = [];
   #given: Session | undefined = undefined;
   #session = 0;
@@ -68,18 +69,16 @@ export class LockCaller {
     this.#context = running.context;
     this.#plan = plan;
     this.#id = running.newId();
-    const use = plan.first?.use ?? pick(this.#context, ['opened', 'given', 'own'] as const);
-    this.#use = use === 'own' && running.inOwnSession.has(plan.key) ? 'opened' : use;
+    this.#use = plan.first?.use ?? pick(this.#context, ['opened', 'given', 'own'] as const);
   }
 
   /** Takes the lock, runs `work` or else random steps, and ends all holds. */
   async run(work: () => Promise<void> = () => this.#steps()): Promise<void> {
-    const { program, inOwnSession } = this.#running;
+    const { program } = this.#running;
     const { key, ttlMs, first } = this.#plan;
     const session = this.#use;
     const known = { program: program.name, session, ttlMs: session === 'own' ? 0 : ttlMs };
     this.#running.note('caller', { key, value: { caller: this.#id, ...known } satisfies Caller });
-    if (session === 'own') inOwnSession.add(key);
     if (session === 'given') {
       this.#given = (await attempt(program.registry.openSession({ ttl: `${ttlMs}ms` })))?.value;
       if (this.#given === undefined) return;
@@ -87,12 +86,8 @@ export class LockCaller {
     await this.take(first?.call ?? this.#choose(FIRST_CALLS[session], session !== 'own'));
     if (this.#holds.length > 0) await work();
     while (this.#holds.length > 0) await this.#endOne();
-    for (const hold of this.#unended) {
-      for (let i = 0; i < END_ATTEMPTS && !(await attempt(hold.endAgain())); i++);
-    }
     // After a stop the session stays open, so that it does not hide what the stop has left.
     if (this.#given !== undefined && !this.#running.isStopping) await attempt(this.#given.close());
-    if (session === 'own') inOwnSession.delete(key);
   }
 
   /** Has an operator break the lock. */
@@ -130,6 +125,8 @@ export class LockCaller {
 
   /** Takes the lock again while one hold, perhaps the last, ends. */
   async #race(): Promise<void> {
+    // After the last hold, the client's own session has another caller's turn.
+    if (this.#use === 'own' && this.#holds.length === 1) return;
     // That may close the session under the call, and no calm call may have an unknown outcome.
     if (this.#plan.isCalm && this.#use === 'opened') return;
     const both = [() => this.#nest(), () => this.#endOne()];
@@ -156,23 +153,23 @@ export class LockCaller {
     if (isStubborn) await running.program.pause(STUBBORN_MS);
   }
 
-  #optionsOf(call: HoldCall, omitsDelay: boolean): WithLockOptions {
+  #optionsOf(omitsDelay: boolean): WithLockOptions {
     const { ttlMs, delayMs, isCalm } = this.#plan;
     const terms = {
       ...(!isCalm && pick(this.#context, WAITS)),
       ...(delayMs > 0 && !omitsDelay && { lockDelay: delayMs }),
     };
     if (this.#use === 'opened' && this.#session === 0) return { ...terms, ttl: `${ttlMs}ms` };
-    if (this.#use === 'own' && (call === 'lock' || call === 'putLock')) return terms;
+    if (this.#use === 'own' && this.#session === 0) return terms;
     return { ...terms, session: this.#given ?? this.#session };
   }
 
   /** Takes the lock, possibly once more. */
   async take(call: HoldCall): Promise<void> {
     const running = this.#running;
-    const { key, delayMs } = this.#plan;
+    const { key, delayMs, isElection: ephemeral } = this.#plan;
     const omitsDelay = this.#holds.length > 0 && this.#context.random() < 0.5;
-    const [id, options] = [running.newId(), this.#optionsOf(call, omitsDelay)];
+    const [id, options] = [running.newId(), { ...this.#optionsOf(omitsDelay), ephemeral }];
     const value: Take = {
       hold: id,
       caller: this.#id,
@@ -205,7 +202,11 @@ export class LockCaller {
   async end(position: number): Promise<void> {
     const [hold] = this.#holds.splice(position, 1);
     this.#running.end(hold!.id, this.#plan.key);
-    const ended = await attempt(this.#doubting(hold!.end(this.#context.random())));
+    const { programs } = this.#context;
+    const end = () => attempt(this.#doubting(hold!.end(this.#context.random())));
+    const isCut = !this.#plan.isCalm && this.#context.random() < CUT_END.share;
+    const outageMs = this.#context.random() * CUT_END.maxOutageMs;
+    const ended = await (isCut ? programs.interrupting({ type: 'lost', outageMs }, end) : end());
     if (ended === undefined) this.#unended.push(hold!);
   }
 

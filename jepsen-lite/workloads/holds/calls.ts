@@ -12,15 +12,16 @@ export interface Handle {
   readonly signal: AbortSignal | undefined;
   /** Ends the hold in one of the ways that the API has; `choice` is from 0 to below 1. */
   end(choice: number): Promise<unknown>;
-  /** Ends the hold after `end` has failed. */
-  endAgain(): PromiseLike<unknown>;
 }
+
+/** `ephemeral` is for a put, since a campaign rejects a key that outlasts its session. */
+type TakeOptions = WithLockOptions & { readonly ephemeral?: boolean };
 
 export function take(
   registry: Registry,
   call: HoldCall,
   key: string,
-  options: WithLockOptions,
+  { ephemeral = false, ...options }: TakeOptions,
 ): Promise<Handle> {
   switch (call) {
     case 'withLock':
@@ -29,7 +30,7 @@ export function take(
     case 'lock':
       return lock(registry, call, key, options);
     case 'putLock':
-      return putLock(registry, key, options);
+      return putLock(registry, key, { ...options, ephemeral });
     case 'campaign':
       return campaign(registry, key, options);
     default:
@@ -47,7 +48,7 @@ function enterFunction(registry: Registry, key: string, options: WithLockOptions
           else throws(new HoldfastError('aborted', 'the function throws'));
           return called;
         };
-        resolve({ session, token, signal, end, endAgain: () => called });
+        resolve({ session, token, signal, end });
       });
     const called: Promise<void> = registry.withLock(key, options, body);
     called.catch(reject);
@@ -65,21 +66,24 @@ async function lock(
   const ends = [() => held.unlock(), () => registry.unlock(key, held), dispose];
   const { session, token, signal } = held;
   const end = (choice: number): Promise<void> => ends[Math.floor(choice * ends.length)]!();
-  return { session, token, signal, end, endAgain: dispose };
+  return { session, token, signal, end };
 }
 
-async function putLock(registry: Registry, key: string, { session }: LockOptions): Promise<Handle> {
-  const options = { lock: true, ...(session !== undefined && { session }) };
+async function putLock(
+  registry: Registry,
+  key: string,
+  { session, ephemeral = false }: TakeOptions,
+): Promise<Handle> {
+  const options = { lock: true, ephemeral, ...(session !== undefined && { session }) };
   const held = (await registry.put(key, '0', options)).lock!;
   const end = (): Promise<void> => registry.unlock(key, held);
-  return { ...held, signal: undefined, end, endAgain: end };
+  return { ...held, signal: undefined, end };
 }
 
 async function campaign(registry: Registry, key: string, options: LockOptions): Promise<Handle> {
   const leadership = await registry.election(key).campaign('0', options);
   const { session, token, signal } = leadership;
-  const endAgain = (): PromiseLike<void> => leadership[Symbol.asyncDispose]();
-  return { session, token, signal, end: () => leadership.resign(), endAgain };
+  return { session, token, signal, end: () => leadership.resign() };
 }
 
 /** Resolves to undefined if the call fails with a `HoldfastError`. */

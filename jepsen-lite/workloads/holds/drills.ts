@@ -9,6 +9,7 @@ import { LockCaller, STUBBORN_MS, type CallerPlan } from './caller.ts';
 import { readBesideSilentLeader } from './local-reads.ts';
 import { OWN_TTL_MS, STUCK_MS, type ProgramContext } from './programs.ts';
 import type { RunningProgram } from './running-program.ts';
+import { takeTurns } from './turns.ts';
 import { writeOverTransfer } from './unawaited-writes.ts';
 
 const POLL_MS = 100;
@@ -59,6 +60,7 @@ export class HoldDrills {
       this.#on('client', (running) => this.#loseLock(running, 'own')),
       this.#on('client', writeAfterBreak),
       this.#on('client', crash),
+      this.#on('client', (running) => takeTurns(running, true)),
       this.#on('client', outlastStop),
       this.#nestOnEachKind().then(() => this.#transfer()),
     ]);

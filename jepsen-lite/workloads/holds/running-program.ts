@@ -19,8 +19,6 @@ export class RunningProgram {
   readonly program: Program;
   /** Returns a number that no other caller or hold of the run has. */
   readonly newId: () => number;
-  /** The locks that a caller uses in the client's own session, which would not exclude another. */
-  readonly inOwnSession: Set<string> = new Set();
   /** Set by a caller, so that the program ends while it holds a lock. */
   isDueToEnd = false;
   isStopping = false;

@@ -1,4 +1,5 @@
 /** One session of a round, with its holds. */
+import type { HoldfastError } from '../../../src/base/index.ts';
 import type { Lock, LockOptions, RegistryRecord, Session } from '../../../src/client/index.ts';
 import type { Call, Grant, LockTerms } from '../../checkers/registry/calls.ts';
 import type { WorkloadContext } from '../workload.ts';
@@ -17,6 +18,8 @@ export class Actor {
   readonly holds: Map<string, () => Promise<void>> = new Map();
   readonly #context: WorkloadContext;
   readonly #onGrant: (grant: Grant) => void;
+  /** Whether a node's limit has ended a wait after its step. The client then leaves the queue. */
+  #hasLostWait = false;
 
   constructor(context: WorkloadContext, onGrant: (grant: Grant) => void, session?: Session) {
     this.#context = context;
@@ -26,7 +29,7 @@ export class Actor {
   }
 
   get isDoubted(): boolean {
-    return this.session?.signal.aborted === true;
+    return this.session?.signal.aborted === true || this.#hasLostWait;
   }
 
   async call(call: Call): Promise<unknown> {
@@ -83,6 +86,7 @@ export class Actor {
   async #join(key: string, terms: LockTerms): Promise<void> {
     const wait = new AbortController();
     const locked = this.#granted(key, { ...terms, signal: wait.signal, timeout: JOIN_TIMEOUT });
+    locked.catch(({ code }: HoldfastError) => (this.#hasLostWait ||= code === 'overloaded'));
     const hasJoined = async (): Promise<boolean> => {
       await this.#context.pause(POLL_MS);
       return await this.#isQueued(key);

@@ -230,6 +230,7 @@ type NotDrawn =
   | (
       | 'timeline'
       | 'authors'
+      | 'grantDates'
       | 'compact'
       | 'table'
       | 'tables'

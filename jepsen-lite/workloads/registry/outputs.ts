@@ -4,7 +4,12 @@ import type { RevisionChanges, WatchEvent } from '../../../src/client/index.ts';
 import type { Change, KeyRecord, Revision, Watched } from '../../checkers/registry/calls.ts';
 
 /** These depend on clocks, or on the other writers of the cluster. */
-const UNMODELLED: ReadonlySet<string> = new Set(['revision', 'since', 'ageMs', 'remainingMs']);
+const UNMODELLED: ReadonlySet<string> = new Set([
+  'revision',
+  'sinceClusterTime',
+  'ageMs',
+  'remainingMs',
+]);
 
 export function plainResult(result: unknown): unknown {
   if (typeof result !== 'object' || result === null) return result;
@@ -19,7 +24,8 @@ export function plainResult(result: unknown): unknown {
 }
 
 function plainRecord(record: RegistryRecord): KeyRecord {
-  const { key, version, createRevision, modRevision, session, expiresAt } = record;
+  const { key, version, createRevision, modRevision, session } = record;
+  const expiresAt = record.untilClusterTime;
   return { key, value: record.text(), version, createRevision, modRevision, session, expiresAt };
 }
 
@@ -28,7 +34,7 @@ function keyChange({ type, key, record, cause }: RegistryChange | WatchEvent): C
   return { type: 'delete', key, cause };
 }
 
-export function plainRevision({ revision, time, changes }: RevisionChanges): Revision {
+export function plainRevision({ revision, clusterTime: time, changes }: RevisionChanges): Revision {
   const plain = changes.flatMap((change): Change[] => {
     const { type, key, token, cause } = change;
     if (type === 'put' || type === 'delete') return [keyChange(change)];

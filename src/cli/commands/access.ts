@@ -2,13 +2,13 @@
 import type { Command } from 'commander';
 import type { ClientContext } from '../context.ts';
 import type { Identity, Registry, SessionDetails } from '../../client/index.ts';
-import { nodeStatuses } from '../cluster-status.ts';
+import { nodeStatuses } from '../status/cluster-status.ts';
 import { withClient } from '../context.ts';
 import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printResult, printText, table } from '../output.ts';
-import { agrees } from '../passwords.ts';
-import { ANONYMOUS_LABEL, rightRows } from '../right-text.ts';
+import { agrees } from '../logins/passwords.ts';
+import { ANONYMOUS_LABEL, rightRows } from '../logins/right-text.ts';
 
 const NO_CERTIFICATES =
   'nodes do not authenticate each other: anyone who reaches their ports can act as a node';
@@ -90,9 +90,9 @@ async function enable(context: ClientContext, { yes, guestRole }: EnableFlags): 
   printResult(options.format, { isOpen: false, guestRoles, sessions: ended }, 'OK');
 }
 
-function addEnable(parent: Command, name: string): void {
+function addEnable(parent: Command): void {
   parent
-    .command(name)
+    .command('enable')
     .description('require clients to log in; you must be logged in as an admin')
     .option('--yes', 'do not ask for confirmation before ending the sessions of anonymous clients')
     .option('--guest-role <role...>', 'roles that anonymous clients keep')
@@ -101,6 +101,7 @@ function addEnable(parent: Command, name: string): void {
       `
 Clients that have not logged in get an error on their next call, which explains how to log in. Their
 sessions end within their TTL. Have them log in first, which works with authentication disabled.
+Several nodes need certificates first (--tls-ca), since any process could join them otherwise.
 ${examples('holdfast auth enable --user ops', 'holdfast auth enable --guest-role reader')}`,
     )
     .action(async (flags: EnableFlags, command: Command) => {
@@ -161,9 +162,9 @@ function addWhoami(program: Command): void {
     });
 }
 
-function addDisable(parent: Command, name: string): void {
+function addDisable(parent: Command): void {
   parent
-    .command(name)
+    .command('disable')
     .description('give every client all permissions again, even without logging in')
     .addHelpText('after', examples('holdfast auth disable'))
     .action(async (_flags: object, command: Command) => {
@@ -176,12 +177,8 @@ function addDisable(parent: Command, name: string): void {
 
 export function addAccessCommands(program: Command): void {
   const auth = program.command('auth').description('enable or disable authentication');
-  addEnable(auth, 'enable');
-  addDisable(auth, 'disable');
+  addEnable(auth);
+  addDisable(auth);
   addStatus(auth);
-  const former = program.command('access', { hidden: true }).description('deprecated: use `auth`');
-  addEnable(former, 'close');
-  addDisable(former, 'open');
-  addStatus(former);
   addWhoami(program);
 }

@@ -7,7 +7,7 @@ import { builtInStore, checkTarget } from '../../stores/store-plan.ts';
 import { globalFormat } from '../context.ts';
 import { examples } from '../help.ts';
 import { printResult } from '../output.ts';
-import { startProgress } from '../progress.ts';
+import { startProgress } from '../streams/progress.ts';
 import { durableKind, loadDriver, type DurableKind } from '../store-choice.ts';
 
 interface ChangeStoreFlags {

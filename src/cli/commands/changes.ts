@@ -12,9 +12,9 @@ import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { dateText, findPointInTime } from '../point-in-time.ts';
 import { recordJson, valueAsText, type Format, type Row } from '../output.ts';
-import { printList, type ListLayout } from '../print-list.ts';
-import { clientJson, clientText } from '../session-text.ts';
-import { changesWithUsers, type OfUser } from '../session-users.ts';
+import { printList, type ListLayout } from '../streams/print-list.ts';
+import { clientJson, clientText } from '../locks/session-text.ts';
+import { changesWithUsers, type OfUser } from '../locks/session-users.ts';
 
 /** The default of `--limit`, in revisions. */
 const DEFAULT_LIMIT = 20;
@@ -124,13 +124,7 @@ async function follow(
 ): Promise<void> {
   let after = revision;
   while (!signal.aborted) {
-    const { revisions, next, revision: newest } = await registry.changes({ ...options, after });
-    const all = [...revisions];
-    for (let before = next; before !== undefined;) {
-      const page = await registry.changes({ ...options, after, before });
-      for (const one of page.revisions) all.push(one);
-      before = page.next;
-    }
+    const { revisions: all, revision: newest } = await registry.changes({ ...options, after });
     after = newest;
     if (all.length > 0) {
       const named = await changesWithUsers(registry, all.toReversed());

@@ -5,7 +5,7 @@ import type { HoldfastClient } from '../../client/index.ts';
 import { withClient } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { listReplicas } from '../replica-list.ts';
+import { listReplicas } from '../status/replica-list.ts';
 import { addMemberToken } from './member-token.ts';
 import { type Format, printJson, printLine, printResult, printText, table } from '../output.ts';
 

@@ -8,7 +8,7 @@ import { globalFormat } from '../context.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printText, table } from '../output.ts';
 import { checkHasData } from '../store-choice.ts';
-import { errorWithFileNames, tlsFiles, withFileNames } from '../tls-files.ts';
+import { errorWithFileNames, tlsFiles, withFileNames } from '../logins/tls-files.ts';
 
 export function addConfigCommand(program: Command): void {
   const command = program

@@ -4,12 +4,12 @@ import { access, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { messageOf } from '../../base/index.ts';
-import { reachedStatuses, checkNoneMissing } from '../cluster-status.ts';
+import { reachedStatuses, checkNoneMissing } from '../status/cluster-status.ts';
 import { loginTarget, durationOption } from '../context.ts';
 import { type ExitError, rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, writeOut } from '../output.ts';
-import { expectBytesOnStdout, isStandard } from '../standard-streams.ts';
+import { expectBytesOnStdout, isStandard } from '../streams/standard-streams.ts';
 
 interface DebugFlags {
   readonly output?: string;
@@ -61,7 +61,7 @@ ${examples(
       const { collectBundle } = await import('../debug/bundle.ts');
       const { packed } = await import('../debug/archive.ts');
       const { nodes, files } = await collectBundle(target, statuses, durationMs);
-      const archive = packed(folder, files, time);
+      const archive = await packed(folder, files, time);
       if (toStdout) await writeOut(archive);
       else await save(file, archive);
       if (!toStdout && options.format === 'json') {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import {
   DEFAULT_STOP_TIMEOUT_MS,
+  HoldfastError,
   isAboutClosedPeer,
   isAboutStoppedPeers,
 } from '../../base/index.ts';
@@ -16,7 +17,7 @@ import { NodeProcess } from '../dev/node-process.ts';
 import { createScreen, type Screen } from '../dev/screen.ts';
 import { EXIT, ExitError, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { parseStoreKind, usualStoreKind } from '../store-choice.ts';
+import { parseStoreKind, storeIn, storeKindsIn, usualStoreKind } from '../store-choice.ts';
 
 const MAX_NODES = 9;
 const STATUS_INTERVAL_MS = 1000;
@@ -77,11 +78,23 @@ export function addDevCommand(program: Command): void {
           ? usualStoreKind(join(flags.data, planned[0]!.id))
           : parseStoreKind(flags.store);
       await checkPortsFree(planned.map(({ endpoint }) => endpoint));
+      for (const { id } of planned) await checkUnprotected(join(flags.data, id));
       const screen = createScreen(process.stdout);
       const failure = await runCluster(planned, { ...flags, store }, screen);
       screen.close();
       if (failure !== undefined) throw new ExitError(EXIT.rejected, failure);
     });
+}
+
+/** The nodes are insecure, so they would serve protected data openly, and drop that protection. */
+async function checkUnprotected(data: string): Promise<void> {
+  for (const kind of storeKindsIn(data)) {
+    const { protectionOfStore } = await import('../../embed/store-protection.ts');
+    if ((await protectionOfStore(await storeIn(kind, data))) === undefined) continue;
+    const fact = `the store in ${data} has run with a secret or TLS, and dev uses neither`;
+    const remedy = 'Start it with `holdfast serve`, or give dev another --data';
+    throw new HoldfastError('configuration-mismatch', `${fact}. ${remedy}`);
+  }
 }
 
 /**
@@ -103,7 +116,8 @@ async function runCluster(
     const args = ['--id', id, '--listen', endpoint, '--peers', peers, '--store', flags.store];
     return new NodeProcess({
       id,
-      args: [...args, ...nodeFlags],
+      // These nodes are for trying things out, authentication among them.
+      args: [...args, ...nodeFlags, '--insecure'],
       print: (line) => {
         if (!isExpected(phase, line)) screen.log({ id, number }, line);
       },

@@ -7,8 +7,8 @@ import type { ElectionEvent, ElectionLeader, Leadership, Registry } from '../../
 import { durationOption, withClient } from '../context.ts';
 import { EXIT, errorLine, ExitError, usageError } from '../exit.ts';
 import { outputTaken, printJson, printLine, valueForPeople, type Format } from '../output.ts';
-import { CONFLICT_OPTION, conflictCode, waitOptions, whenNotFree } from '../lock-conflict.ts';
-import { interruptible, runUnderLock, withGuard, type Interruptible } from '../under-lock.ts';
+import { CONFLICT_OPTION, conflictCode, waitOptions, whenNotFree } from '../locks/lock-conflict.ts';
+import { interruptible, runUnderLock, withGuard, type Interruptible } from '../locks/under-lock.ts';
 
 interface ElectFlags {
   readonly observe?: boolean;

@@ -1,14 +1,15 @@
 /** The command export: prints many keys, for `import` or for a spreadsheet. */
 import type { Command } from 'commander';
 import { byteStringToBytes, supports, utf8ToByteString } from '../../base/index.ts';
-import { levelIn, newestStatus } from '../cluster-status.ts';
+import { levelIn, newestStatus } from '../status/cluster-status.ts';
 import { withClient, type ClientContext } from '../context.ts';
 import { usageError } from '../exit.ts';
 import type { ExportedRecord, ExportFormat } from '../export-lines.ts';
 import { BACKUP_FORMS, examples } from '../help.ts';
 import { writeOut } from '../output.ts';
+import { makeStdoutPrivate } from '../streams/standard-streams.ts';
 
-const EXPORT_FORMATS: readonly ExportFormat[] = ['jsonl', 'tsv', 'csv', 'spreadsheet'];
+const EXPORT_FORMATS: readonly ExportFormat[] = ['jsonl', 'tsv', 'csv'];
 
 const OMITTED =
   ' exported, but no jobs, maps, tables, state machines or users: `holdfast snapshot save` has all';
@@ -35,7 +36,7 @@ function clusterSource({ client, target }: ClientContext, prefix: string): KeySo
 }
 
 async function backupSource(backup: string, prefix: string): Promise<KeySource> {
-  const { backupNamed } = await import('../stored-backups.ts');
+  const { backupNamed } = await import('../recovery/stored-backups.ts');
   const { imageOf } = await import('../../embed/find-backup.ts');
   const image = await imageOf(await backupNamed(backup));
   function* records(): Generator<ExportedRecord> {
@@ -48,11 +49,12 @@ async function backupSource(backup: string, prefix: string): Promise<KeySource> 
 }
 
 async function writeExport(source: KeySource, format: ExportFormat): Promise<number> {
-  // Imported lazily, since it loads the CSV parser, which other commands do not need.
+  // Imported lazily, since other commands do not need the rules of the formats.
   const { exportHead, exportLine } = await import('../export-lines.ts');
   let count = 0;
   let expiring = 0;
   let level: number | undefined;
+  makeStdoutPrivate();
   await writeOut(exportHead(format));
   for await (const record of source.records) {
     if (LOCK_QUEUE_KEY.test(record.key)) {
@@ -89,12 +91,12 @@ TTL. tsv has only the text of keys and values.
 Only keys are exported: no jobs, maps, tables, state machines, users, sessions or locks. Use
 \`holdfast snapshot save\` for a backup.
 
-spreadsheet is CSV in which no cell becomes a formula: text such as =1+1 gets a leading apostrophe.
-Use it only to view the data: \`import\` does not remove the apostrophes.
+csv is safe to open in a spreadsheet. Text that it would run or convert, such as =1+1 or 007, gets a
+leading apostrophe and the encoding "escaped". \`import\` removes that apostrophe again.
 ${BACKUP_FORMS}
 ${examples(
   'holdfast export config/ > config.jsonl',
-  'holdfast export --format spreadsheet > all.csv',
+  'holdfast export --format csv > all.csv',
   'holdfast export orders/ --backup s3://bucket/shop | holdfast import -',
 )}`,
     )

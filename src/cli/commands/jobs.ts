@@ -5,10 +5,10 @@ import type { FoundJob, Jobs, ListJobsOptions, QueueDetails } from '../../client
 import { withClient, type ClientContext } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { itemsOf, jsonText } from '../machine-context.ts';
+import { itemsOf, jsonText } from '../machines/machine-context.ts';
 import { printJson, printLine, printResult, printText, table, type Row } from '../output.ts';
 import { dateText } from '../point-in-time.ts';
-import { layoutOf, printList } from '../print-list.ts';
+import { layoutOf, printList } from '../streams/print-list.ts';
 import { isoText, limitOf, listCommand, type ListFlags } from './machine-lists.ts';
 
 /** The most jobs that are retried or discarded at a time. */

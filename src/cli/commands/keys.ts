@@ -13,8 +13,8 @@ import { rejected, usageError, type ExitError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { AT, findPointInTime } from '../point-in-time.ts';
 import { printRecord, printResult, writeRaw, writeValue } from '../output.ts';
-import { printList, RECORDS, type ListLayout } from '../print-list.ts';
-import { readStdin } from '../stdin.ts';
+import { printList, RECORDS, type ListLayout } from '../streams/print-list.ts';
+import { readStdin } from '../streams/stdin.ts';
 
 /**
  * Returns the error for a missing key. It goes to stderr only, so `$(holdfast get key)` is empty.

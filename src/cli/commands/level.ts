@@ -2,14 +2,15 @@
 import type { Command } from 'commander';
 import { FIRST_LEVEL } from '../../base/index.ts';
 import type { MemberStatus, StatusReport } from '../../client/index.ts';
-import { newestStatus } from '../cluster-status.ts';
+import { newestStatus } from '../status/cluster-status.ts';
 import { withClient } from '../context.ts';
 import { examples } from '../help.ts';
 import { parseSettings } from '../node-settings.ts';
 import { printJson, printLine, printText, table, type Format } from '../output.ts';
 
+/** Shown while no node is in a cluster yet. */
 const FIRST = {
-  release: '0.1.0',
+  release: '',
   level: FIRST_LEVEL,
   newestLevel: FIRST_LEVEL,
   waitsFor: '',

@@ -8,9 +8,9 @@ import { numberOption, withClient } from '../context.ts';
 import { examples } from '../help.ts';
 import { AT, findPointInTime, noteUnknown } from '../point-in-time.ts';
 import { metadataJson, printResult, type Row, valueAsText } from '../output.ts';
-import { printList, type ListLayout } from '../print-list.ts';
-import { clientJson, clientText } from '../session-text.ts';
-import { withUsers, type OfUser } from '../session-users.ts';
+import { printList, type ListLayout } from '../streams/print-list.ts';
+import { clientJson, clientText } from '../locks/session-text.ts';
+import { withUsers, type OfUser } from '../locks/session-users.ts';
 
 /** The number of locks requested for each page of the list. The node may return fewer. */
 const PAGE = 500;
@@ -20,6 +20,8 @@ interface ShownLock extends LockDetails {
   /** All queue entries, including waiters, if the lock was selected by its name. */
   readonly queue: readonly LockQueueEntry[] | undefined;
   readonly sessions: Sessions;
+  /** For how many ms the holders have had the lock, by token, as far as that is known. */
+  readonly heldMs: ReadonlyMap<number, number>;
 }
 
 type Sessions = ReadonlyMap<number, SessionDetails & OfUser>;
@@ -31,7 +33,7 @@ type AgeOf = (queueEntry: LockQueueEntry) => number;
 
 function queueEntryJson(
   queueEntry: LockQueueEntry,
-  sessions: Sessions,
+  { sessions, heldMs }: ShownLock,
   ageOf: AgeOf,
 ): Record<string, unknown> {
   const { session, token, mode, permits, held, delayed, remainingMs, metadata } = queueEntry;
@@ -43,6 +45,7 @@ function queueEntryJson(
     held,
     delayed,
     ageMs: ageOf(queueEntry),
+    heldMs: heldMs.get(token) ?? null,
     remainingMs: remainingMs ?? null,
     ...metadataJson(metadata),
     ...clientJson(sessions.get(session)),
@@ -50,9 +53,9 @@ function queueEntryJson(
 }
 
 function lockJson(lock: ShownLock, ageOf: AgeOf): Record<string, unknown> {
-  const { name, mode, limit, permits, held, waiting, holders, queue, sessions } = lock;
+  const { name, mode, limit, permits, held, waiting, holders, queue } = lock;
   const queueEntries = (some: readonly LockQueueEntry[]) =>
-    some.map((queueEntry) => queueEntryJson(queueEntry, sessions, ageOf));
+    some.map((queueEntry) => queueEntryJson(queueEntry, lock, ageOf));
   return {
     name,
     mode,
@@ -73,6 +76,14 @@ function seconds(ms: number | undefined): string | undefined {
   return ms === undefined ? undefined : `${(ms / 1000).toFixed(1)} s`;
 }
 
+/** Formats how long a session has held the lock, has waited for it, or has been expired. */
+function timeOf(queueEntry: LockQueueEntry, lock: ShownLock, ageOf: AgeOf): string | undefined {
+  const ageMs = ageOf(queueEntry);
+  if (stateOf(queueEntry) !== 'holds') return seconds(ageMs);
+  const heldMs = lock.heldMs.get(queueEntry.token);
+  return heldMs === undefined ? `<${seconds(ageMs)}` : seconds(heldMs);
+}
+
 function stateOf({ held, delayed }: LockQueueEntry): string {
   if (delayed) return 'expired';
   return held ? 'holds' : 'waits';
@@ -85,7 +96,7 @@ function linesOf(lock: ShownLock, ageOf: AgeOf): Row[] {
   const queueEntries = (lock.queue ?? []).map((queueEntry) => {
     const { session, token } = queueEntry;
     const client = clientText(lock.sessions.get(session)) ?? 'unknown client';
-    const since = seconds(ageOf(queueEntry));
+    const since = timeOf(queueEntry, lock, ageOf);
     return ['', stateOf(queueEntry), `session=${session}`, `token=${token}`, since, client];
   });
   return [[lock.name, modeOf(lock), ...holder, `waiting=${lock.waiting}`], ...queueEntries];
@@ -98,7 +109,7 @@ function rowsOf(lock: ShownLock, ageOf: AgeOf): Row[] {
     queueEntry.delayed ? `${queueEntry.session} (expired)` : queueEntry.session,
     queueEntry.token,
     lock.waiting,
-    seconds(ageOf(queueEntry)),
+    timeOf(queueEntry, lock, ageOf),
     seconds(queueEntry.remainingMs),
     valueAsText(queueEntry.metadata),
     clientText(lock.sessions.get(queueEntry.session)),
@@ -118,6 +129,8 @@ interface Wanted {
   readonly prefix: string | undefined;
   readonly limit: number;
   readonly revision: number;
+  /** The time of `--at`. */
+  readonly at: Date | undefined;
   /** Loads the details of all sessions. It is called only when a lock needs them. */
   readonly sessions: () => Promise<Sessions>;
   /**
@@ -136,16 +149,40 @@ async function* readLocks(registry: Registry, wanted: Wanted): AsyncGenerator<Sh
       ...(prefix === undefined ? {} : { prefix }),
       ...(after === undefined ? {} : { after }),
     });
+    const page: Omit<ShownLock, 'heldMs'>[] = [];
     for (const lock of locks) {
       const isAsked = lock.name === prefix;
       const queue = isAsked ? await registry.lockQueue(lock.name, { revision }) : undefined;
       const sessions = isAsked || namesSessions ? await wanted.sessions() : new Map();
-      yield { ...lock, queue, sessions };
+      page.push({ ...lock, queue, sessions });
     }
+    yield* await withHeldTimes(registry, page, wanted.at);
     if (!more) return;
     after = locks.at(-1)?.nameBytes;
     left -= locks.length;
   }
+}
+
+async function withHeldTimes(
+  registry: Registry,
+  locks: readonly Omit<ShownLock, 'heldMs'>[],
+  at: Date | undefined,
+): Promise<ShownLock[]> {
+  const holders = locks.map(({ nameBytes: name, queue, holders: first }) =>
+    (queue ?? first)
+      .filter(({ held }) => held)
+      .map(({ session, token }) => ({ name, session, token })),
+  );
+  const dates = (await registry.grantDates(holders.flat())).values();
+  const now = at ?? (await registry.timeline()).now;
+  return locks.map((lock, i) => {
+    const heldMs = new Map<number, number>();
+    for (const { token } of holders[i]!) {
+      const date = dates.next().value;
+      if (date !== undefined) heldMs.set(token, Math.max(0, now.getTime() - date.getTime()));
+    }
+    return { ...lock, heldMs };
+  });
 }
 
 /**
@@ -172,7 +209,8 @@ function addLocks(program: Command): void {
       'after',
       `
 Given the full name of a lock, it also lists the waiting sessions in queue order, and the client of
-each session. A time like "15.2 s" is how long the session has held the lock or waited for it. The
+each session. A time like "15.2 s" is how long the session has held the lock or waited for it.
+"<15.2 s" includes the wait, since the node does not know when the session got the lock. The
 column LEFT of -w table is the time until the session expires unless its client renews it.
 ${examples(
   'holdfast locks jobs/ -w table',
@@ -194,7 +232,7 @@ ${examples(
             const { registry } = client;
             const pointInTime = await findPointInTime(registry, flags.at);
             const revision = pointInTime?.revision ?? 0;
-            const ageOf = ({ since, ageMs }: LockQueueEntry): number =>
+            const ageOf = ({ sinceClusterTime: since, ageMs }: LockQueueEntry): number =>
               pointInTime === undefined
                 ? ageMs
                 : Math.max(
@@ -206,6 +244,7 @@ ${examples(
               prefix,
               limit,
               revision,
+              at: pointInTime?.to,
               sessions: () => (sessions ??= readSessions(registry, revision)),
               // The simple format shows a session's client only for a lock that was selected by its
               // name.

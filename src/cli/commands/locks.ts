@@ -8,8 +8,8 @@ import { durationOption, numberOption, withClient } from '../context.ts';
 import { usageError, EXIT, ExitError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { type Format, printJson, printLine, printResult, printText, table } from '../output.ts';
-import { CONFLICT_OPTION, conflictCode, waitOptions, whenNotFree } from '../lock-conflict.ts';
-import { commandKilled, interruptible, runUnderLock, withGuard } from '../under-lock.ts';
+import { CONFLICT_OPTION, conflictCode, waitOptions, whenNotFree } from '../locks/lock-conflict.ts';
+import { commandKilled, interruptible, runUnderLock, withGuard } from '../locks/under-lock.ts';
 
 interface LockFlags {
   readonly try?: boolean;

@@ -2,8 +2,8 @@
 import { Argument, type Command } from 'commander';
 import { LOG_LEVELS, messageOf, type LogLevel } from '../../base/index.ts';
 import type { EndpointStatus } from '../../client/index.ts';
-import { isSpare, nodesIn, reachedStatuses, checkNoneMissing } from '../cluster-status.ts';
-import type { KnownNode } from '../cluster-status.ts';
+import { isSpare, nodesIn, reachedStatuses, checkNoneMissing } from '../status/cluster-status.ts';
+import type { KnownNode } from '../status/cluster-status.ts';
 import { loginTarget } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';

@@ -5,7 +5,7 @@ import type { MachineInspector } from '../../client/machines/inspector.ts';
 import { numberOption } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { itemsOf, jsonText, withConsistency, withMachine } from '../machine-context.ts';
+import { itemsOf, jsonText, withConsistency, withMachine } from '../machines/machine-context.ts';
 import {
   outputTaken,
   printJson,
@@ -15,8 +15,8 @@ import {
   table,
   type Format,
 } from '../output.ts';
-import { readStdin } from '../stdin.ts';
-import { interruptible } from '../under-lock.ts';
+import { readStdin } from '../streams/stdin.ts';
+import { interruptible } from '../locks/under-lock.ts';
 
 /** Reads the JSON of an argument, or of stdin for `-`. */
 async function jsonArgument(what: string, argument: string): Promise<unknown> {

@@ -11,8 +11,8 @@ import type {
 import type { MachineInspector } from '../../client/machines/inspector.ts';
 import { numberOption } from '../context.ts';
 import { examples } from '../help.ts';
-import { itemsOf, jsonText, withConsistency, withMachine } from '../machine-context.ts';
-import { layoutOf, printList, type ListLayout } from '../print-list.ts';
+import { itemsOf, jsonText, withConsistency, withMachine } from '../machines/machine-context.ts';
+import { layoutOf, printList, type ListLayout } from '../streams/print-list.ts';
 
 export interface ListFlags {
   readonly limit?: string;

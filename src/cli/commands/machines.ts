@@ -2,14 +2,19 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { ConnectOptions, StatusReport } from '../../client/index.ts';
-import { membersIn, nodeStatuses, checkNoneMissing, checkAnyResponded } from '../cluster-status.ts';
+import {
+  membersIn,
+  nodeStatuses,
+  checkNoneMissing,
+  checkAnyResponded,
+} from '../status/cluster-status.ts';
 import { clientTarget, withClient } from '../context.ts';
 import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
-import { isOld, waitText } from '../machine-notes.ts';
+import { isOld, waitText } from '../machines/machine-notes.ts';
 import { printResult } from '../output.ts';
-import { agrees } from '../passwords.ts';
-import { printList, type ListLayout } from '../print-list.ts';
+import { agrees } from '../logins/passwords.ts';
+import { printList, type ListLayout } from '../streams/print-list.ts';
 import { addMachineCalls } from './machine-calls.ts';
 import { addMachineLists } from './machine-lists.ts';
 

@@ -13,7 +13,7 @@ import {
   valueText,
   type Format,
 } from '../output.ts';
-import { interruptible } from '../under-lock.ts';
+import { interruptible } from '../locks/under-lock.ts';
 
 interface WatchFlags {
   readonly initial?: true;

@@ -9,8 +9,8 @@ import { type SessionFlag, sessionFlag, withClient } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printRecord, printResult, writeValue } from '../output.ts';
-import { printList, RECORDS, type ListLayout } from '../print-list.ts';
-import { readStdin } from '../stdin.ts';
+import { printList, RECORDS, type ListLayout } from '../streams/print-list.ts';
+import { readStdin } from '../streams/stdin.ts';
 import { addMapWatch } from './map-watch.ts';
 
 const MAPS: ListLayout<MapDetails> = {

@@ -9,26 +9,27 @@ import { printResult } from '../output.ts';
 export function addPageCommand(program: Command): void {
   program
     .command('page')
-    .description('serve the live page of a cluster with a secret on 127.0.0.1')
+    .description('serve the live page of a service, or of a cluster with a secret, on 127.0.0.1')
     .option('--port <number>', 'port to listen on', '7480')
     .addHelpText(
       'after',
       `
-Until you end the command, every user of this machine can use that port with your permissions.
+The address that it prints has a random token. Whoever knows it can use the page from this machine
+with your permissions, until you end the command.
 Nodes whose option http turns HTTP or the page off do not serve it.
 ${examples('holdfast page --secret-file secret.txt --endpoints 10.0.0.1:7400')}`,
     )
     .action(async (flags: { readonly port: string }, command: Command) => {
       const port = numberOption('--port', flags.port);
       const { options, target } = await clientTarget(command);
-      if (target.tls === undefined) {
+      const { hasPortKey } = await import('../../protocol/index.ts');
+      if (target.tls === undefined && !options.endpoints.some(hasPortKey)) {
         const other = "Without a secret, open a node's HTTP address in the browser";
         throw usageError(`page needs HOLDFAST_SECRET or --secret-file. ${other}`);
       }
       const { onDemand } = await import('../../embed/on-demand.ts');
       const { openPageProxy } = await onDemand.http();
-      const server = await openPageProxy(port, target.tls, () => findMember(command));
-      const url = `http://127.0.0.1:${port}/`;
+      const { server, url } = await openPageProxy(port, target.tls, () => findMember(command));
       printResult(options.format, { url }, url);
       await once(server, 'close');
     });

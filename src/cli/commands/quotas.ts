@@ -1,7 +1,7 @@
 /** The command quota: limits the number and size of the keys under a prefix. */
 import type { Command } from 'commander';
 import type { QuotaDetails, QuotaLimits } from '../../client/index.ts';
-import { changeAccess } from '../change-access.ts';
+import { changeAccess } from '../logins/change-access.ts';
 import { numberOption, withClient } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';

@@ -10,16 +10,21 @@ import {
   isRecoveryCutOff,
   recoveryPaths,
 } from '../../log-store/data-directory.ts';
-import { clientTarget, globalFormat } from '../context.ts';
+import { clientTarget, clusterNameOf, globalFormat } from '../context.ts';
 import { removeLockFiles, whileLocked, type StillLocked } from '../../log-store/lock/data-lock.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { loadMachines } from '../machines-file.ts';
+import { loadForRecovery } from '../machines/machines-file.ts';
 import { printJson, printLine, type Format } from '../output.ts';
-import { isMovable, mayWriteBeside, restoreInPlace, undoInPlace } from '../recover-in-place.ts';
-import { restoreAndReplace, undoCutOffRecovery } from '../restore-directory.ts';
-import { checkDataAreInside, createStore, durableKind, storeKindsIn } from '../store-choice.ts';
-import { furthest, survey, type Survivor } from '../survivors.ts';
+import {
+  isMovable,
+  mayWriteBeside,
+  restoreInPlace,
+  undoInPlace,
+} from '../recovery/recover-in-place.ts';
+import { restoreAndReplace, undoCutOffRecovery } from '../recovery/restore-directory.ts';
+import { checkDataAreInside, existingStore, durableKind, storeKindsIn } from '../store-choice.ts';
+import { furthest, survey, type Survivor } from '../recovery/survivors.ts';
 
 interface RecoverFlags {
   readonly data: readonly string[];
@@ -68,8 +73,12 @@ on several machines, copy them to one, or compare what is printed on each.
 
 With --abandon the command creates a new cluster from that directory: with a new id, so that nodes
 of the old one cannot join, and without sessions and locks. The old directory is kept as
-DIRECTORY.before-recovery. Then start this node, and let the others join with empty directories.
-Afterwards give every node all members in --peers. If the command is interrupted, repeat it.
+DIRECTORY.before-recovery. Then start this node, restart it with --join, and let the others join
+with empty directories. Afterwards give every node all members in --peers. If the command is
+interrupted, repeat it.
+
+If the nodes ran with the option stateMachine, the file of --machines exports a function
+stateMachine that returns a new, empty one.
 
 On Windows, in a mount point, or if the parent cannot be written, the old store is kept inside, as
 holdfast.before-recovery. Without a writable parent, the backup is there too: holdfast.rescued.hfb.
@@ -80,7 +89,7 @@ certificate. HOLDFAST_CLUSTER can give their name. The command prints what would
 ${examples(
   'holdfast recover --data data/a data/b',
   'holdfast recover --data data/b --abandon 5d41402abc4b2a76b9719d911017c592-7d793037',
-  'holdfast serve --id b --listen 10.0.0.2:7400 --data data/b',
+  'holdfast serve --id b --listen 10.0.0.2:7400 --data data/b --secret-file secret.txt',
   'holdfast recover --discover dns:app-replicas:7400',
 )}`,
     )
@@ -103,16 +112,21 @@ async function recoverStopped(flags: RecoverFlags, command: Command): Promise<vo
     recover(flags, data, stillLocked),
   );
   await removeLockFiles(kept);
-  if (format === 'json') printJson({ ...survivor, kept });
-  else {
-    printLine(`${data} now holds a new cluster, from revision ${survivor.revision}`);
-    printLine(`the old directory is ${kept}`);
-    if (flags.peers === undefined) {
-      printLine(`next, start ${survivor.node} without --peers`);
-      printLine('add each other node with `holdfast member add`, and start it empty, with --join');
-      printLine('then give every node all members in --peers, in place of --join');
-      printLine('a node with neither flag starts a second cluster if it loses its disk');
-    }
+  if (format === 'json') return printJson({ ...survivor, kept });
+  const isRegistry = (await loadForRecovery(flags.machines)).newMachine === undefined;
+  const from = isRegistry ? `revision ${survivor.revision}` : `log index ${survivor.index}`;
+  printLine(`${data} now holds a new cluster, from ${from}`);
+  printLine(`the old directory is ${kept}`);
+  if (flags.peers !== undefined) return;
+  if (isRegistry) {
+    printLine(`next, start ${survivor.node} without --peers`);
+    printLine('once it serves, restart it with --join');
+    printLine('add each other node with `holdfast member add`, and start it empty, with --join');
+    printLine('then give every node all members in --peers, in place of --join');
+  } else {
+    printLine(`next, start ${survivor.node} without the option peers`);
+    printLine('add each other node with `node.addMember`, and start it empty, with `peers: {}`');
+    printLine('then give every node all members in peers');
   }
 }
 
@@ -123,8 +137,9 @@ async function recoverRunning(flags: RecoverFlags, command: Command): Promise<vo
       '--data for the directories of stopped nodes, or --discover for running nodes that use it';
     throw usageError(`recover needs ${choice}`);
   }
-  const { recoverReplicas } = await import('../recover-replicas.ts');
-  const { cluster: clusterName = process.env['HOLDFAST_CLUSTER'] || 'holdfast', abandon } = flags;
+  const { recoverReplicas } = await import('../recovery/recover-replicas.ts');
+  const clusterName = clusterNameOf(flags);
+  const { abandon } = flags;
   await recoverReplicas({ target, clusterName, abandon, format: options.format });
 }
 
@@ -185,15 +200,16 @@ function existing(data: string): string {
   checkDataAreInside(data);
   if (storeKindsIn(data).length > 0) return resolve(data);
   const remedy =
-    "give --data one node's own directory. Rescue an embedded node by calling `backupStore` in it";
-  const text = `'${data}' is not a data directory of \`holdfast serve\`: ${remedy}`;
+    "give --data one node's own directory. For a store object, call `backupStore` in its program";
+  const text = `'${data}' is not a data directory: ${remedy}`;
   throw new HoldfastError('data-directory', `${text}; see docs/operators/runbooks/lost-nodes.md`);
 }
 
 async function rescue(flags: RecoverFlags, data: string, suffix = ''): Promise<Survivor> {
   const { backupStore } = await import('../../index.ts');
-  const { machines = {} } = flags.machines === undefined ? {} : await loadMachines(flags.machines);
-  const store = await createStore(durableKind(flags.store, data), resolve(data));
+  const { machines = {}, newMachine } = await loadForRecovery(flags.machines);
+  const code = newMachine === undefined ? { machines } : { stateMachine: await newMachine() };
+  const store = await existingStore(durableKind(flags.store, data), resolve(data));
   const stem = mayWriteBeside(resolve(data)) ? resolve(data) : join(resolve(data), 'holdfast');
   const file = `${stem}.rescued.hfb${suffix}`;
   const clusterName = flags.cluster ?? 'holdfast';
@@ -202,7 +218,7 @@ async function rescue(flags: RecoverFlags, data: string, suffix = ''): Promise<S
     file,
     force: true,
     clusterName,
-    machines,
+    ...code,
     skipEntries: flags.skipEntry?.split(',') ?? [],
     logLevel: flags.verbose === true ? 'debug' : 'warn',
     log: (level, line) => process.stderr.write(`${data}: ${level} ${line}\n`),
@@ -238,7 +254,10 @@ async function replaceData(
     stillLocked();
     await rename(data, kept);
   };
-  const target = { id: node, peers, store, isUnnamed: flags.cluster === undefined };
+  const { protectionOfStore } = await import('../../embed/store-protection.ts');
+  const protection = await protectionOfStore(await existingStore(store, data));
+  const circumstances = { isUnnamed: flags.cluster === undefined, protection };
+  const target = { id: node, peers, store, circumstances };
   if (isInPlace) await restoreInPlace(file, { ...target, data }, stillLocked);
   else await restoreAndReplace(file, { ...target, data: shown }, moveAway);
   return kept;

@@ -1,12 +1,18 @@
 /** The command role: manages the permissions of roles. */
 import type { Command } from 'commander';
 import type { RoleDetails, UserDetails } from '../../client/index.ts';
-import { changeAccess } from '../change-access.ts';
+import { changeAccess } from '../logins/change-access.ts';
 import { withClient } from '../context.ts';
 import { examples } from '../help.ts';
 import { printJson, printText, table, type Row } from '../output.ts';
-import { ANONYMOUS_LABEL, rightIn, rightRows, rightText, type RightFlags } from '../right-text.ts';
-import { checkNewName } from '../user-names.ts';
+import {
+  ANONYMOUS_LABEL,
+  rightIn,
+  rightRows,
+  rightText,
+  type RightFlags,
+} from '../logins/right-text.ts';
+import { checkNewName } from '../logins/user-names.ts';
 
 const RIGHTS = `
 RIGHT is

@@ -3,20 +3,18 @@ import { hostname } from 'node:os';
 import type { Command } from 'commander';
 import { HoldfastError } from '../../base/index.ts';
 import type { HoldfastNode } from '../../index.ts';
-import { readAdmin, restoreAdmin } from '../admin-file.ts';
-import { watchCertificates } from '../certificate-watch.ts';
+import { readAdmin, restoreAdmin } from '../logins/admin-file.ts';
+import { watchCertificates } from '../logins/certificate-watch.ts';
 import { withServeFlags } from '../config/flags.ts';
 import type { Config } from '../config/load.ts';
-import { checkNoCutOffRecovery } from '../../log-store/data-directory.ts';
 import { makeDirectory } from '../../log-store/directory.ts';
-import { whileLocked } from '../../log-store/lock/data-lock.ts';
 import { EXIT, exitCodeOf, exitCodeOfSignal, withExitCode } from '../exit.ts';
 import { examples } from '../help.ts';
-import { loadMachines, startMachines } from '../machines-file.ts';
+import { loadMachines, startMachines } from '../machines/machines-file.ts';
 import { NodeLog } from '../node-log.ts';
 import { listenForStop, type StopRequest } from '../stop-request.ts';
-import { createStore, checkHasData } from '../store-choice.ts';
-import { errorWithFileNames, tlsFiles, withFileNames } from '../tls-files.ts';
+import { checkDataAreInside, checkHasData, loadDriver, type DurableKind } from '../store-choice.ts';
+import { errorWithFileNames, tlsFiles, withFileNames } from '../logins/tls-files.ts';
 import { tuneCollector } from '../v8-options.ts';
 
 const SERVE_HELP = `
@@ -35,24 +33,25 @@ On SIGTERM a node transfers leadership, and saves its state if that shortens its
 stopTimeoutMs to the time that its supervisor waits: --set stopTimeoutMs=30000. A second signal
 stops it immediately.
 
-With --discover and --create, instead of --id and --peers, the process is one of many identical
-replicas, which decide automatically which of them vote and which hold the data: see
-docs/operators/how-to/deploy-replicas.md. On SIGTERM a replica waits up to --hand-over for other
-replicas to copy its data. A second signal stops it immediately.
+With --discover, instead of --id and --peers, the process is one of many identical replicas, which
+decide automatically which of them vote and which hold the data. At the first deploy they wait for
+\`holdfast init\`: see docs/operators/how-to/deploy-replicas.md. On SIGTERM a replica waits up to
+--hand-over for other replicas to copy its data. A second signal stops it immediately.
 
 The --machines file has \`export const machines = { orders }\`, where each value comes from
 defineStateMachine. If it exports a function \`start\`, that is called with the running node, so
 that it can register effect handlers. Start every node with the same file.
 
 With HOLDFAST_SECRET or --secret-file the port is encrypted, and admits only nodes and clients with
-that secret: see docs/operators/how-to/secret.md.
+that secret: see docs/operators/how-to/secret.md. Beyond loopback a node starts only with a secret,
+--tls-ca or --insecure.
 
 With --tls-cert and --tls-key the port accepts TLS only; with --tls-ca as well, peers and clients
 need a certificate from that CA. Start every node this way. --peer-certificates says which of these
 certificates may join as a node:
   id       one that names the node's --id; the default if this node's certificate does
-  address  one that names the host of the node's address in the membership
-  any      all, even those of clients; the default otherwise, which \`status\` points out
+  address  one that names the host of the node's address in the membership; the default otherwise
+  any      all, even those of clients
 A node with another certificate needs a --token from \`holdfast member token\`.
 ${examples(
   '# in three terminals, or on three machines:',
@@ -61,7 +60,7 @@ ${examples(
   'holdfast serve --id b --listen 127.0.0.1:7401 --peers $P --data data/b',
   'holdfast serve --id c --listen 127.0.0.1:7402 --peers $P --data data/c',
   '# the same line in every replica:',
-  'holdfast serve --discover dns:holdfast.prod.svc:7400 --create true --data /data',
+  'holdfast serve --discover dns:holdfast.prod.svc:7400 --data /data',
 )}`;
 
 export function addServeCommand(program: Command): void {
@@ -140,31 +139,34 @@ async function startNode(
   const admin = adminFile === undefined ? undefined : await readAdmin(adminFile);
   // Validate first, so that invalid options leave no data directory behind.
   checkOptions(options, given);
-  const { Holdfast } = await import('../../index.ts');
-  const start = async (): Promise<HoldfastNode> => {
-    const store = await createStore(kind, data ?? '');
-    return await Holdfast.start({
-      ...options,
-      store,
-      log: (level, line) =>
-        log.write(level, line.startsWith('tls.') ? withFileNames(line, tlsFiles(values)) : line),
-      ...(signal && { signal }),
-    });
-  };
-  // Lock the directory until the store holds its own lock, so that `change-store` cannot begin in
-  // between.
-  if (data !== undefined && kind !== 'memory') {
-    checkNoCutOffRecovery(data);
-    makeDirectory(data);
-  }
-  const node =
-    data === undefined || kind === 'memory' ? await start() : await whileLocked(data, start);
+  const { Holdfast, MemoryLogStore } = await import('../../index.ts');
+  if (kind !== 'memory') await prepareDirectory(data!, kind, values['may-lose-data'] === true);
+  const node = await Holdfast.start({
+    ...options,
+    store: kind === 'memory' ? new MemoryLogStore() : kind,
+    data: data === '' ? '.' : data,
+    log: (level, line) =>
+      log.write(level, line.startsWith('tls.') ? withFileNames(line, tlsFiles(values)) : line),
+    ...(signal && { signal }),
+  });
   log.node = node.id;
   node.log('info', `${node.id} serves ${values.listen ?? node.address} from ${kind}`);
   if (options.tls !== undefined) watchCertificates(node, tlsFiles(values), options.tls);
   if (admin !== undefined) void restoreAdmin(node, admin);
   if (file !== undefined) void startMachines(file, node);
   return node;
+}
+
+async function prepareDirectory(
+  data: string,
+  kind: DurableKind,
+  mayLoseData: boolean,
+): Promise<void> {
+  await loadDriver(kind);
+  // The default of `--store` must not move data that a service keeps elsewhere.
+  checkDataAreInside(data);
+  // A start in production would not create the parents.
+  if (mayLoseData) makeDirectory(data);
 }
 
 /**
@@ -187,7 +189,7 @@ async function stopWhen({ asked }: StopRequest, node: HoldfastNode): Promise<voi
     node.log('info', `${node.id} stops: ${why}`);
     await node.stop();
   }
-  if (process.connected) process.disconnect();
+  if (process.connected) process.disconnect!();
   if (why instanceof HoldfastError) {
     // Drop the error's `outcome`: "the write may have been applied" is advice for clients.
     // The exit code still reflects the outcome.

@@ -7,12 +7,14 @@ import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { AT, dateText, findPointInTime, noteUnknown, type PointInTime } from '../point-in-time.ts';
 import { metadataJson, printJson, printResult, type Row } from '../output.ts';
-import { layoutOf, printList, type ListLayout } from '../print-list.ts';
-import { withUsers, type OfUser } from '../session-users.ts';
+import { layoutOf, printList, type ListLayout } from '../streams/print-list.ts';
+import { withUsers, type OfUser } from '../locks/session-users.ts';
 
 type Shown = SessionDetails & OfUser;
 
-function sessionJson({ metadata, ...session }: Shown): Record<string, unknown> {
+function sessionJson(shown: Shown): Record<string, unknown> {
+  const { metadata, sinceClusterTime: openedAt, untilClusterTime: endedAt, ...rest } = shown;
+  const session = { ...rest, openedAt, endedAt };
   return metadata.length === 0 ? session : { ...session, ...metadataJson(metadata) };
 }
 
@@ -38,8 +40,8 @@ function sessionsAt(
     },
     columns: ['id', 'ttl ms', 'user', 'client', 'host', 'pid', 'label', 'opened', 'keys'],
     rows: (session) => {
-      const { id, ttlMs, label, openedAt, keys } = session;
-      const opened = timeline && dateText(timeline.dateOf(openedAt));
+      const { id, ttlMs, label, sinceClusterTime, keys } = session;
+      const opened = timeline && dateText(timeline.dateOf(sinceClusterTime));
       // Hide the key count with `--at`: the node returns the current count even for a past time.
       const owned = pointInTime === undefined ? keys : undefined;
       return [[id, ttlMs, session.user, ...programOf(session), label, opened, owned]];
@@ -47,7 +49,7 @@ function sessionsAt(
   };
 }
 
-/** Fetches the timeline; undefined on failure, since nodes before release 0.2.0 have none. */
+/** Fetches the timeline; undefined on failure, since the list is useful without dates. */
 function timelineOf(registry: Registry): Promise<Timeline | undefined> {
   return registry.timeline().catch(() => undefined);
 }

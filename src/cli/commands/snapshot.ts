@@ -13,9 +13,9 @@ import {
   tableLines,
   writeOut,
 } from '../output.ts';
-import { startProgress } from '../progress.ts';
-import { restoreInto, type RestoreFlags } from '../restore-directory.ts';
-import { expectBytesOnStdout, isStandard } from '../standard-streams.ts';
+import { startProgress } from '../streams/progress.ts';
+import { restoreInto, type RestoreFlags } from '../recovery/restore-directory.ts';
+import { expectBytesOnStdout, isStandard } from '../streams/standard-streams.ts';
 
 interface SaveFlags {
   readonly force?: boolean;
@@ -126,13 +126,17 @@ ${examples('holdfast snapshot status monday.hfb -w table')}`,
     )
     .action(async (file: string, _flags: object, command: Command) => {
       const format = globalFormat(command);
-      const { inspectBackup } = await import('../../client/index.ts');
-      const { backupNamed } = await import('../stored-backups.ts');
+      const { checkBackup } = await import('../../client/backup/backup-file.ts');
+      const { backupNamed } = await import('../recovery/stored-backups.ts');
       const found = await backupNamed(file);
-      const report = found.report ?? (await inspectBackup(found.open()));
-      if (format === 'json') printJson(reportJson(report));
-      else if (format === 'table') printText(table(['field', 'value'], reportRows(report)));
-      else for (const [name, value] of reportRows(report)) printLine(`${name}: ${value}`);
+      const { report, machineVersion } =
+        found.report === undefined
+          ? await checkBackup(found.open(), 'any')
+          : { report: found.report, machineVersion: undefined };
+      const rows = reportRows(report, machineVersion);
+      if (format === 'json') printJson({ ...reportJson(report), machineVersion });
+      else if (format === 'table') printText(table(['field', 'value'], rows));
+      else for (const [name, value] of rows) printLine(`${name}: ${value}`);
     });
 }
 
@@ -142,7 +146,7 @@ function addList(snapshot: Command): void {
     .description('list automatic backups, the newest first (default address: HOLDFAST_BACKUPS)')
     .addHelpText('after', examples('holdfast snapshot list s3://bucket/shop'))
     .action(async (given: string | undefined, _flags: object, command: Command) => {
-      const { addressOf } = await import('../stored-backups.ts');
+      const { addressOf } = await import('../recovery/stored-backups.ts');
       const { catalogAt } = await import('../../embed/find-backup.ts');
       const { backups: files, yielded } = await catalogAt(addressOf(given));
       for (const { name } of yielded) process.stderr.write(`warning: ${yieldedText(name)}\n`);
@@ -162,7 +166,7 @@ function addList(snapshot: Command): void {
 function addRevert(snapshot: Command): void {
   snapshot
     .command('revert <backup>')
-    .description('make a stopped service begin from an earlier automatic backup')
+    .description('make a stopped service begin from a backup that may lack acknowledged writes')
     .addHelpText(
       'after',
       `
@@ -170,10 +174,13 @@ An automatic backup becomes the newest at its own address, and any other file in
 It is copied, and no file is deleted. At their next start, replicas and services give up the data
 on their disks.
 ${BACKUP_FORMS}
-${examples('holdfast snapshot revert s3://bucket/shop/20300131T020000Z-4-17-52.hfb.gz')}`,
+${examples(
+  'holdfast snapshot revert s3://bucket/shop',
+  'holdfast snapshot revert s3://bucket/shop/20300131T020000Z-4-17-52.hfb.gz',
+)}`,
     )
     .action(async (given: string, _flags: object, command: Command) => {
-      const { revertTo } = await import('../stored-backups.ts');
+      const { revertTo } = await import('../recovery/stored-backups.ts');
       const { report, former } = await revertTo(given);
       if (globalFormat(command) === 'json') return printJson({ ...reportJson(report), former });
       const date = new Date(report.savedAt).toISOString();
@@ -185,18 +192,29 @@ ${examples('holdfast snapshot revert s3://bucket/shop/20300131T020000Z-4-17-52.h
 }
 
 function reportJson(report: BackupReport): Record<string, string | number> {
-  return { ...report, savedAt: new Date(report.savedAt).toISOString() };
+  const { clusterTime: time, ...rest } = report;
+  return { ...rest, time, savedAt: new Date(report.savedAt).toISOString() };
 }
 
-function reportRows(report: BackupReport): [string, string | number][] {
-  return [
+function reportRows(
+  report: BackupReport,
+  machineVersion: number | undefined,
+): [string, string | number][] {
+  const origin: [string, string][] = [
     ['cluster', `${report.clusterName} (${report.clusterId})`],
     ['node', report.node],
     ['saved at', new Date(report.savedAt).toISOString()],
+  ];
+  if (machineVersion !== undefined) {
+    const state = `a state machine of your own, version ${machineVersion}`;
+    return [...origin, ['state', state], ['log index', report.index], ['bytes', report.bytes]];
+  }
+  return [
+    ...origin,
     ['revision', report.revision],
     ['oldest revision', report.compactRevision],
     ['log index', report.index],
-    ['uptime with a leader', `${report.time} ms`],
+    ['uptime with a leader', `${report.clusterTime} ms`],
     ['keys', report.keys],
     ['sessions', report.sessions],
     ['bytes', report.bytes],
@@ -242,13 +260,13 @@ ${BACKUP_FORMS}
 ${examples(
   'P=a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400',
   'holdfast snapshot restore monday.hfb --id a --peers $P --data data/a',
-  'holdfast serve --id a --listen 10.0.0.1:7400 --peers $P --data data/a',
+  'holdfast serve --id a --listen 10.0.0.1:7400 --peers $P --data data/a --secret-file secret.txt',
 )}`,
     )
     .configureHelp({ showGlobalOptions: false })
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
       const format = globalFormat(command);
-      const { backupNamed } = await import('../stored-backups.ts');
+      const { backupNamed } = await import('../recovery/stored-backups.ts');
       const restored = await restoreInto((await backupNamed(file)).open(), flags);
       printResult(format, { ...restored, data: flags.data }, restoredLine(restored, flags));
       const needed = restored.etcd?.maxCommandBytes;
@@ -261,6 +279,11 @@ ${examples(
 
 function restoredLine(restored: RestoredBackup, flags: RestoreFlags): string {
   const { clusterName, keys, revision, digest, leases, endedSessions } = restored;
+  if (revision === 0) {
+    const cluster = `cluster '${clusterName}' (${digest.slice(0, 16)})`;
+    const next = 'start it with `stateMachine`';
+    return `${flags.data}: a state machine of your own for ${cluster}; ${next}`;
+  }
   return (
     `${flags.data}: ${keys} keys at revision ${revision} for cluster '${clusterName}' ` +
     `(${digest.slice(0, 16)}); sessions ended: ${endedSessions}` +

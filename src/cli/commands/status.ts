@@ -9,14 +9,14 @@ import {
 } from '../../base/index.ts';
 import type { EndpointStatus, StatusReport } from '../../client/index.ts';
 import { recoveryNote } from '../../system/index.ts';
-import { isSpare, checkNoneMissing, checkAnyResponded } from '../cluster-status.ts';
+import { isSpare, checkNoneMissing, checkAnyResponded } from '../status/cluster-status.ts';
 import { clientTarget, durationOption, loginTarget } from '../context.ts';
 import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
-import { machineNote } from '../machine-notes.ts';
+import { machineNote } from '../machines/machine-notes.ts';
 import { printJson, printText, table } from '../output.ts';
-import { clusterConflictIn, hasLeader, isReady, missingIn } from '../status-rows.ts';
-import { readyRows, settledRows, type StatusRow } from '../status-rows.ts';
+import { clusterConflictIn, hasLeader, isReady, missingIn } from '../status/status-rows.ts';
+import { readyRows, settledRows, type StatusRow } from '../status/status-rows.ts';
 
 interface StatusFlags {
   readonly all?: boolean;
@@ -100,7 +100,7 @@ function votersNote({ role, replica, members }: StatusReport): string {
   const remedy =
     running.length < replica.wantedVoters
       ? 'start more replicas'
-      : 'new replicas vote once they are proven';
+      : 'new replicas vote once they have the data';
   return `only ${voters} of ${replica.wantedVoters} voters exist: ${remedy}`;
 }
 
@@ -158,7 +158,7 @@ function stateText(state: StateReport | undefined): string | null {
   return `${used!.toFixed(1)}/${limit!.toFixed(0)} MiB`;
 }
 
-/** Formats the column READY; null for a node of an earlier release, which does not report it. */
+/** Formats the column READY; null for a status that does not report it. */
 function readyText(ready: boolean | undefined): string | null {
   if (ready === undefined) return null;
   return ready ? 'yes' : 'no';
@@ -253,7 +253,8 @@ function printTable(rows: readonly StatusRow[]): void {
   });
   for (const loss of new Set(losses)) if (loss) process.stderr.write(`${loss}\n`);
   for (const { status } of rows) {
-    const text = status?.replica?.otherCluster || status?.replica?.waitsFor;
+    const { replica, missing } = status ?? {};
+    const text = replica && (replica.otherCluster || replica.waitsFor || missing);
     const failed = status?.machines?.filter(({ migrationFailed }) => migrationFailed);
     for (const line of [text, status?.backups?.problem, ...(failed ?? []).map(machineNote)]) {
       if (line) process.stderr.write(`warning: ${oneLine(`${status!.id}: ${line}`)}\n`);

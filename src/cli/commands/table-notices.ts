@@ -4,7 +4,7 @@
 import { unreachable, printable } from '../../base/index.ts';
 import type { Notice, NoticeReason, Registry } from '../../client/index.ts';
 import { outputTaken, printJson, printLine, type Format } from '../output.ts';
-import { interruptible } from '../under-lock.ts';
+import { interruptible } from '../locks/under-lock.ts';
 
 /** Prints notices until `count` is reached, or the process is asked to stop. */
 export async function printNotices(

@@ -17,8 +17,8 @@ import {
   valueForPeople,
   writeValue,
 } from '../output.ts';
-import { printList, RECORDS, type ListLayout } from '../print-list.ts';
-import { readStdin } from '../stdin.ts';
+import { printList, RECORDS, type ListLayout } from '../streams/print-list.ts';
+import { readStdin } from '../streams/stdin.ts';
 import { printNotices } from './table-notices.ts';
 
 const TYPES = 'link, forward_link, backward_link or monitor';

@@ -16,14 +16,15 @@ import {
   table,
   valueForPeople,
 } from '../output.ts';
-import { readStdin } from '../stdin.ts';
-import { decodeText } from '../text-file.ts';
+import { readStdin } from '../streams/stdin.ts';
+import { decodeText } from '../streams/text-file.ts';
 import type { OpOutcome, TxnScript, TypedOp } from '../txn-syntax.ts';
 
 const TXN_HELP = `
 Each argument, or each line of stdin, is a statement. Put words with spaces in "quotes" (JSON):
   if version|create|mod|session KEY =|!=|<|> NUMBER     an absent key counts as 0
   if value KEY =|!=|<|> VALUE                           an absent key never matches
+  if value KEY <|> NUMBER                               the key must hold a whole number
   if exists KEY          if absent KEY
   then OPERATION         else OPERATION
 Operations:

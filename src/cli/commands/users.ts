@@ -7,16 +7,16 @@ import type {
   UserDetails,
   UserLimits,
 } from '../../client/index.ts';
-import { changeAccess } from '../change-access.ts';
+import { changeAccess } from '../logins/change-access.ts';
 import { durationOption, numberOption, withClient } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { dateText } from '../point-in-time.ts';
 import { printJson, printResult, printText, table, type Row } from '../output.ts';
-import { expectingNewPassword, readNewPassword } from '../passwords.ts';
-import { ANONYMOUS_LABEL, rightRows } from '../right-text.ts';
-import { newPasswordOf } from '../secret-text.ts';
-import { checkNewName, checkNoPassword } from '../user-names.ts';
+import { expectingNewPassword, readNewPassword } from '../logins/passwords.ts';
+import { ANONYMOUS_LABEL, rightRows } from '../logins/right-text.ts';
+import { newPasswordOf } from '../logins/secret-text.ts';
+import { checkNewName, checkNoPassword } from '../logins/user-names.ts';
 
 /**
  * Creates the option for the new password. Users type `--password-file`, which is also the global

@@ -18,7 +18,7 @@ import { durationOption, numberOption, withClient } from '../context.ts';
 import { EXIT, ExitError, rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printText, table, type Format } from '../output.ts';
-import { startProgress } from '../progress.ts';
+import { startProgress } from '../streams/progress.ts';
 
 interface VerifyFlags {
   readonly quick?: boolean;

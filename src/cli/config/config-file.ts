@@ -5,7 +5,7 @@
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
 import type { Document } from 'yaml';
 import { usageError } from '../exit.ts';
-import { readText } from '../text-file.ts';
+import { readText } from '../streams/text-file.ts';
 import { unknownSetting } from './names.ts';
 import type { RawValue, Settings } from './sources.ts';
 

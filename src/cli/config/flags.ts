@@ -1,5 +1,6 @@
 /** The flags of `serve`, which `config` takes too. */
 import { Option, type Command } from 'commander';
+import { REMOVED_SETTINGS, removedError } from '../../settings/removed.ts';
 import { FLAG_NAMES, FLAGS } from '../../settings/table.ts';
 
 /**
@@ -18,6 +19,13 @@ export function withServeFlags(command: Command): Command {
           'maxClients=500, and initial limits of a new cluster, such as maxKeyBytes=8192',
       );
     }
+  }
+  for (const removed of REMOVED_SETTINGS) {
+    const flag = `--${removed.name}`;
+    command.addOption(new Option(`${flag} [value]`).hideHelp());
+    command.on(`option:${removed.name}`, () => {
+      throw removedError(flag, removed);
+    });
   }
   return command;
 }

@@ -30,14 +30,11 @@ export async function loadConfig(command: Command): Promise<Config> {
     notices.push(unknownVariable(variable));
   });
   const { config: named } = command.opts<{ config?: string }>();
-  const warn = (text: string): void => void notices.push(text);
   const path =
-    named === undefined
-      ? pathInVariable('HOLDFAST_CONFIG', warn)
-      : expandedPath('--config', named, warn);
+    named === undefined ? pathInVariable('HOLDFAST_CONFIG') : expandedPath('--config', named);
   const file =
     path === undefined || path === '' ? new Map<string, Given>() : await readConfig(path);
-  return { ...checkConfig([flags, variables, file], warn), notices };
+  return { ...checkConfig([flags, variables, file]), notices };
 }
 
 async function readConfig(path: string): Promise<Settings> {
@@ -46,10 +43,7 @@ async function readConfig(path: string): Promise<Settings> {
 }
 
 /** Merges the sources, highest precedence first, and validates every value. */
-export function checkConfig(
-  sources: readonly Settings[],
-  warn?: (text: string) => void,
-): Omit<Config, 'notices'> {
+export function checkConfig(sources: readonly Settings[]): Omit<Config, 'notices'> {
   const given: Settings = new Map(sources.toReversed().flatMap((source) => [...source]));
   const strength = (name: string): number => sources.findIndex((source) => source.has(name));
   for (const [one, other, rule] of EXCLUSIVE) {
@@ -71,13 +65,13 @@ export function checkConfig(
   for (const name of PATH_NAMES) {
     const one = given.get(name);
     if (typeof one?.value !== 'string') continue;
-    given.set(name, { ...one, value: expandedPath(one.place, one.value, warn) });
+    given.set(name, { ...one, value: expandedPath(one.place, one.value) });
   }
   const data = given.get('data')?.value;
   const store = usualStoreKind(typeof data === 'string' ? data : undefined);
   const raw = [...given].map(([name, one]) => [name, valueOf(name, one)]);
   const checked = SCHEMA.safeParse({ store, ...Object.fromEntries(raw) });
-  if (checked.success) return { values: checked.data, given };
+  if (checked.success) return { values: withStore(checked.data, given), given };
   const faults = checked.error.issues.map(({ path: [name], message }) => {
     const { source, place } = given.get(String(name))!;
     const isNamed = source !== 'file' && place !== '--set';
@@ -86,31 +80,22 @@ export function checkConfig(
   throw usageError(faults.join('; '));
 }
 
-const OF_REPLICAS = [
-  'create',
-  'voters',
-  'zone',
-  'hand-over',
-  'ephemeral',
-  'manual-recovery',
-  'restore',
-] as const;
-const CREATE_ADVICE =
-  '. Its value says whether nodes that find no cluster may bootstrap one: true, false, or a ' +
-  'date until which they may. With true, a service that has lost all its data starts empty. For ' +
-  'important data, give a date shortly after the first deploy';
+/** A replica that may lose its data needs neither `data` nor `store`. */
+function withStore(values: ConfigValues, given: Settings): ConfigValues {
+  const mayUseMemory = values.discover !== undefined && values['may-lose-data'] === true;
+  const isInMemory = mayUseMemory && !given.has('data') && !given.has('store');
+  return isInMemory ? { ...values, store: 'memory' } : values;
+}
 
-/**
- * Checks the required settings: `create` for a replica, `id` and `listen` for a node with fixed
- * peers. The latter must have no replica settings.
- */
+const OF_REPLICAS = ['voters', 'zone', 'hand-over', 'restore'] as const;
+
+/** A node with fixed peers needs `id` and `listen`, and must have no settings of replicas. */
 function checkNeeded(given: Settings): void {
   const isReplica = given.has('discover');
-  for (const name of isReplica ? ['create'] : ['id', 'listen']) {
+  for (const name of isReplica ? [] : ['id', 'listen']) {
     if (given.has(name)) continue;
     const others = `or set ${variableOf(name)}, or '${name}' in the configuration file`;
-    const advice = isReplica ? CREATE_ADVICE : '';
-    throw usageError(`serve needs --${name}: give the flag, ${others}${advice}`);
+    throw usageError(`serve needs --${name}: give the flag, ${others}`);
   }
   const stray = isReplica ? undefined : OF_REPLICAS.find((name) => given.has(name));
   if (stray === undefined) return;

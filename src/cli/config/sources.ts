@@ -1,13 +1,9 @@
 /** Collects the settings of `serve` from its flags and from the environment, as they were typed. */
 import type { Command } from 'commander';
+import { checkNoRemovedVariables } from '../../settings/removed.ts';
+import { checkSpelling } from '../../settings/spelling.ts';
 import { FLAG_NAMES, OTHER_VARIABLES } from '../../settings/table.ts';
-import {
-  nearestVariable,
-  ownVariables,
-  PREFIX,
-  variableOf,
-  type Variables,
-} from '../../settings/variable-names.ts';
+import { ownVariables, PREFIX, variableOf, type Variables } from '../../settings/variable-names.ts';
 import { usageError } from '../exit.ts';
 import { parseSettings, settingText } from '../node-settings.ts';
 import { unknownSetting } from './names.ts';
@@ -59,13 +55,15 @@ function isFlag(name: string): boolean {
  * Reads the settings from environment variables.
  *
  * @param ignored is called for a variable that resembles no setting: it may belong to a script
- * @throws ExitError for a misspelt name
+ * @throws HoldfastError `invalid-argument` for a misspelt name
  */
 export function fromEnvironment(
   environment: Variables,
   names: readonly string[],
   ignored: (variable: string) => void,
 ): Settings {
+  checkNoRemovedVariables(environment);
+  checkSpelling(environment, names);
   const known = new Map(names.map((name) => [variableOf(name), name]));
   const settings: Settings = new Map();
   for (const [variable, value] of ownVariables(environment)) {
@@ -74,14 +72,7 @@ export function fromEnvironment(
       settings.set(name, { value, source: 'environment', place: variable });
       continue;
     }
-    if (variable in OTHER_VARIABLES) continue;
-    const meant = nearestVariable(variable, [...known.keys(), 'HOLDFAST_SECRET']);
-    if (meant !== undefined) {
-      const remedy = `did you mean ${meant}?`;
-      const rule = 'Rename the variable if it is not for Holdfast';
-      throw usageError(`there is no setting ${variable}; ${remedy} ${rule}`);
-    }
-    ignored(variable);
+    if (!(variable in OTHER_VARIABLES)) ignored(variable);
   }
   return settings;
 }

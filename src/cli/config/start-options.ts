@@ -2,7 +2,6 @@
 import { HoldfastError } from '../../base/index.ts';
 import {
   Holdfast,
-  MemoryLogStore,
   type CheckedOptions,
   type RegistryNodeOptions,
   type ReplicaOptions,
@@ -12,9 +11,9 @@ import { secretFromVariables, secretInFile } from '../../protocol/index.ts';
 import { optionsOf } from '../../settings/options.ts';
 import type { ConfigValues } from '../../settings/schema.ts';
 import { GROUPS } from '../../settings/setting-tables.ts';
-import { readTlsFiles, tlsFiles } from '../tls-files.ts';
+import { readTlsFiles, tlsFiles } from '../logins/tls-files.ts';
 import { usageError } from '../exit.ts';
-import { readText } from '../text-file.ts';
+import { readText } from '../streams/text-file.ts';
 import type { Given } from './sources.ts';
 
 /**
@@ -110,7 +109,7 @@ export function checkOptions(
   given: ReadonlyMap<string, Given>,
 ): CheckedOptions {
   try {
-    return Holdfast.check({ ...options, store: new MemoryLogStore() });
+    return Holdfast.check({ ...options, data: '.' });
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
     const named = new Set(error.message.match(/[\w-]+/g));

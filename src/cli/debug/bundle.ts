@@ -2,7 +2,7 @@
 import { messageOf, RELEASE } from '../../base/index.ts';
 import type { ConnectOptions, EndpointStatus } from '../../client/index.ts';
 import type { Diagnostic } from '../../protocol/index.ts';
-import { isSpare, nodesIn, type KnownNode } from '../cluster-status.ts';
+import { isSpare, nodesIn, type KnownNode } from '../status/cluster-status.ts';
 import type { PackedFile } from './archive.ts';
 
 export interface BundledNode extends KnownNode {

@@ -2,7 +2,7 @@
  * The output of `holdfast dev`: log lines above one status line that is redrawn in place. Without a
  * terminal, all are plain lines.
  */
-import { LogOutput } from '../broken-output.ts';
+import { LogOutput } from '../streams/broken-output.ts';
 
 const PREFIX_COLOURS = [36, 33, 35, 32, 34, 31];
 

@@ -1,107 +1,81 @@
-/**
- * Parses JSON objects with `key` and `value` into records, without rounding the numbers in values.
- */
+/// <reference lib="es2026.json" />
+/** Reads JSON objects with `key` and `value`, without rounding the numbers in values. */
 import {
-  etcdRecords,
-  foreignRecord,
-  isEncodedText,
-  MAY_BE_ENCODED,
-  suggestsForeign,
+  addConsulRecord,
+  addEtcdRecords,
+  sourceOf,
   type JsonObject,
+  type JsonSource,
 } from './foreign.ts';
-import { leavingOut } from './left-out.ts';
-import { bad, recordOf, type Parsed } from './record.ts';
+import { jsonTexts } from './json-text.ts';
+import { FIELDS, InputFault, isAbsent, recordOf, unknownField } from './record.ts';
+import type { RecordList } from './record-list.ts';
 
-/** Matches the strings and numbers in a JSON text. */
-const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-/** A JavaScript number holds up to this many decimal digits without rounding. */
-const SAFE_DIGITS = 15;
+/** `flags` is here only if `--format` or an encoding says that the record is not of Consul. */
+const OWN_FIELDS: ReadonlySet<string> = new Set([...FIELDS, 'flags']);
+/** What `get` and `list` print with `-w json`. The cluster sets the further fields itself. */
+const LISTED_FIELDS: ReadonlySet<string> = new Set([
+  ...FIELDS,
+  'createRevision',
+  'modRevision',
+  'version',
+  'session',
+  'expiresAt',
+  'lock',
+  'node',
+  'time',
+]);
 
-/** Converts the JSON texts of one import, such as the lines of a file, to records. */
-export class JsonRecords {
-  /**
-   * Whether a Consul or etcd record was seen, in which case other records may have base64 values
-   * too.
-   */
-  #hasForeign = false;
+const MIXED =
+  'only some records look like those of Consul or etcd, whose values are base64: ' +
+  'split the file, or give --format json, consul or etcd';
+const ONE_PAGE =
+  'this response of etcd has "more":true, so keys are missing: export them without a limit';
 
-  /** Notes whether a valid JSON text is a Consul or etcd record. Call it ahead of `read`. */
-  notice(text: string): void {
-    this.#hasForeign ||= foreignRecord(Object(JSON.parse(text))) !== undefined;
+/** @throws InputFault */
+export function readJson(list: RecordList, named: JsonSource | undefined): void {
+  let first: JsonSource | undefined;
+  let lacksPage = false;
+  for (const text of jsonTexts(list)) {
+    const object = objectIn(text);
+    const source = named ?? sourceOf(object);
+    if (source !== (first ??= source)) throw new InputFault(MIXED);
+    if (source === 'holdfast') addOwnRecord(list, object, text);
+    else if (source === 'consul') addConsulRecord(list, object);
+    else addEtcdRecords(list, object);
+    lacksPage = source === 'etcd' && object['more'] === true;
   }
-
-  /** Returns the records of a text: an object, an array of them, or a response of etcd. */
-  read(text: string): Parsed[] {
-    let parsed: unknown;
-    try {
-      parsed = JSON.parse(text);
-    } catch {
-      return [bad('not JSON')];
-    }
-    const [exact, restore] = withExactNumbers(text, parsed);
-    const exacts = [exact].flat();
-    return [parsed].flat().flatMap((one, at) => {
-      if (!isObject(one)) return [bad('not a JSON object')];
-      return etcdRecords(one) ?? [this.#recordOf(one, exacts[at] as JsonObject, restore)];
-    });
-  }
-
-  /**
-   * Converts one object to a record. `exact` is the same object from `withExactNumbers`, in which
-   * numbers that `JSON.parse` would round are marked strings. Only the record's value is taken from
-   * it.
-   */
-  #recordOf(object: JsonObject, exact: JsonObject, restore: Restore): Parsed {
-    const foreign = foreignRecord(object);
-    this.#hasForeign ||= foreign !== undefined;
-    if (foreign !== undefined) return foreign;
-    const { key, value, keyEncoding, valueEncoding, ttlMs, ...unread } = object;
-    const mayBeForeign = this.#hasForeign || suggestsForeign(Object.keys(object), key);
-    if (mayBeForeign && valueEncoding === undefined && isEncodedText(value)) {
-      return bad(MAY_BE_ENCODED);
-    }
-    if (typeof value !== 'string' && typeof valueEncoding === 'string') {
-      return bad('"valueEncoding" needs a "value" that is a string');
-    }
-    const isText = typeof value === 'string' || value === undefined;
-    const text = isText ? value : restore(JSON.stringify(exact['value']));
-    const parsed = recordOf({ key, value: text, keyEncoding, valueEncoding, ttlMs });
-    return leavingOut(parsed, Object.entries(unread));
-  }
+  if (lacksPage) throw new InputFault(ONE_PAGE);
 }
 
-function isObject(json: unknown): json is JsonObject {
-  return typeof json === 'object' && json !== null && !Array.isArray(json);
+function objectIn(text: string): JsonObject {
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(text);
+  } catch {
+    throw new InputFault('not JSON: correct it, or give --format csv or tsv for other input');
+  }
+  if (typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)) {
+    return parsed as JsonObject;
+  }
+  throw new InputFault('not a JSON object: write each record as {"key":"a","value":"1"}');
 }
 
-/** Whether a token is a number that a JavaScript number cannot hold. */
-function isRounded(token: string): boolean {
-  const number = Number(token);
-  if (token.startsWith('"') || String(number) === token) return false;
-  const isOutOfRange = number === 0 ? /^-?[0.]*[1-9]/.test(token) : !Number.isFinite(number);
-  return isOutOfRange || token.length > SAFE_DIGITS;
+function addOwnRecord(list: RecordList, object: JsonObject, text: string): void {
+  const { value, valueEncoding } = object;
+  const isJson = typeof value !== 'string' && value !== undefined && isAbsent(valueEncoding);
+  const record = recordOf(isJson ? { ...object, value: exactValue(text) } : object);
+  const isListed = 'modRevision' in object && 'lock' in object && 'ttlMs' in object;
+  const known = isListed ? LISTED_FIELDS : OWN_FIELDS;
+  const unknown = Object.keys(object).find((name) => !known.has(name) && !isAbsent(object[name]));
+  if (unknown !== undefined) throw unknownField('field', unknown);
+  list.add(record);
 }
 
-/**
- * Turns the strings that `withExactNumbers` substituted for long numbers back into those numbers,
- * in a JSON text.
- */
-type Restore = (json: string) => string;
-
-const unchanged: Restore = (json) => json;
-
-/**
- * `JSON.parse` rounds numbers beyond 2^53 and long fractions. Such a number becomes a string with a
- * unique marker, and is converted back when its value is written.
- */
-function withExactNumbers(text: string, rounded: unknown): [unknown, Restore] {
-  if (!text.match(TOKENS)?.some(isRounded)) return [rounded, unchanged];
-  const canonical = JSON.stringify(rounded);
-  let mark = 'number:';
-  while (canonical.includes(mark)) mark = `_${mark}`;
-  const exact = text.replaceAll(TOKENS, (token) =>
-    isRounded(token) ? `"${mark}${token}"` : token,
+/** Returns the `value` of an object's text as JSON, with each number as it is written. */
+function exactValue(text: string): string {
+  const object: JsonObject = JSON.parse(text, (_name, value, { source }) =>
+    typeof value === 'number' ? JSON.rawJSON(source!) : value,
   );
-  const marked = new RegExp(`"${mark}([^"]*)"`, 'g');
-  return [JSON.parse(exact), (json) => json.replaceAll(marked, '$1')];
+  return JSON.stringify(object['value']);
 }

@@ -1,77 +1,50 @@
-/** Parses import input with one record per line: `key TAB value`, or a JSON object. */
-import { missingTabError } from './headerless.ts';
-import { JsonRecords } from './json.ts';
-import { bad, NOT_UTF8, textOf, type Numbered, type Parsed } from './record.ts';
+/** Reads lines of `key TAB value`, which have no header, no quoting and no escapes. */
+import { headerOf } from './header.ts';
+import { linesOf } from './input-text.ts';
+import { InputFault } from './record.ts';
+import type { RecordList } from './record-list.ts';
 
-const LF = 0x0a;
+const NO_TAB =
+  'no TAB between key and value: import reads lines of key TAB value, JSON, ' +
+  'and tables that begin with a header line such as key,value';
+const AS_TABLE = 'begin a table with the header line key TAB value';
+const AS_LINES = 'to store each line as it is, give --quotes keep';
+const KEPT_QUOTES = 'quotes belong to the value; if a spreadsheet added them, give --quotes remove';
 
-/**
- * What to do with TABs at the end of a line. If every line has them, they are a spreadsheet's empty
- * columns. If only some lines do, they may be an invisible mistake.
- */
-export type TrailingTabs = 'remove' | 'reject' | 'keep';
+/** A quoted key, or a quoted value in which quotes are doubled. `"text"` alone may be JSON. */
+const QUOTED_CELL = /^(?:"[^\t]*"\t|[^\t]*\t"[^"]*(?:""[^"]*)+"(?:\t|$))/;
+/** A JSON string, or a cell that Excel has quoted for its comma or TAB. */
+const QUOTED_TEXT = /^"[^",\t]*[,\t][^"]*"$/;
+/** A spreadsheet saves a title as a row with an empty value. */
+const TITLE = /\s|:$|^\p{Lu}\p{Ll}+$/u;
 
-/**
- * Each line is `key TAB value`, or JSON: an object with `key` and `value`, and with
- * `valueEncoding: "base64"` for bytes. A key that begins with `{` needs the JSON form.
- */
-export async function* lineRecords(
-  chunks: AsyncIterable<Buffer>,
-  trailingTabs: TrailingTabs,
-): AsyncGenerator<Numbered> {
-  const json = new JsonRecords();
-  let line = 0;
-  for await (const bytes of lines(chunks)) {
-    line++;
-    // Concatenated files may each have a byte order mark.
-    const text = textOf(bytes)?.replace(/^\ufeff/, '');
-    if (text === undefined) yield { line, parsed: bad(NOT_UTF8) };
-    else if (!isJsonLine(text)) yield { line, parsed: parseLine(text, trailingTabs) };
-    else for (const parsed of json.read(text)) yield { line, parsed };
-  }
-}
-
-function isJsonLine(line: string): boolean {
-  return line.startsWith('{') || /^ *(?:\[ *)?\{[^\t]*$/.test(line);
-}
-
-function parseLine(line: string, trailingTabs: TrailingTabs): Parsed {
-  if (line.trim() === '') return { type: 'blank' };
-  const tab = line.indexOf('\t');
-  if (tab < 0) return bad(missingTabError(line));
-  if (tab === 0) return bad('the key is empty');
-  let end = line.length;
-  if (trailingTabs !== 'keep') while (end > tab + 1 && line[end - 1] === '\t') end--;
-  if (end < line.length && trailingTabs === 'reject') {
-    return bad('the value ends with a TAB: remove it, or read lines literally with --quotes keep');
-  }
-  return { type: 'record', record: { key: line.slice(0, tab), value: line.slice(tab + 1, end) } };
-}
-
-/** Splits at LF, CRLF and CR. Other line separators of Unicode belong to the text. */
-async function* lines(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let held: Buffer[] = [];
-  for await (const chunk of chunks) {
-    let from = 0;
-    for (let at = chunk.indexOf(LF); at >= 0; at = chunk.indexOf(LF, from)) {
-      const rest = chunk.subarray(from, at);
-      yield* splitAtCr(held.length === 0 ? rest : Buffer.concat([...held, rest]));
-      held = [];
-      from = at + 1;
+/** @throws InputFault */
+export function readLines(list: RecordList, isLiteral: boolean): void {
+  let isFirst = true;
+  for (const { start, text } of linesOf(list.input)) {
+    if (text.trim() === '') continue;
+    list.moveTo(start);
+    const tab = text.indexOf('\t');
+    if (tab < 0) throw new InputFault(NO_TAB);
+    if (tab === 0) throw new InputFault('the key is empty');
+    const value = text.slice(tab + 1);
+    if (!isLiteral) {
+      const doubt = doubtAbout(text, isFirst);
+      if (doubt !== undefined) throw new InputFault(`${doubt}; ${AS_LINES}`);
+      if (QUOTED_TEXT.test(value)) list.note(KEPT_QUOTES);
     }
-    if (from < chunk.length) held.push(chunk.subarray(from));
+    list.add({ key: text.slice(0, tab), value });
+    isFirst = false;
   }
-  if (held.length > 0) yield* splitAtCr(Buffer.concat(held));
 }
 
-const CR = 0x0d;
-
-function* splitAtCr(line: Buffer): Generator<Buffer> {
-  const end = line.at(-1) === CR ? line.length - 1 : line.length;
-  let from = 0;
-  for (let at = line.indexOf(CR); at >= 0 && at < end; at = line.indexOf(CR, from)) {
-    yield line.subarray(from, at);
-    from = at + 1;
-  }
-  yield line.subarray(from, end);
+/** Returns why a line with a TAB may mean something else than its text, and the remedy. */
+export function doubtAbout(line: string, isFirst: boolean): string | undefined {
+  if (line.startsWith('{')) return 'this may be JSON: import it from a file of its own';
+  if (QUOTED_CELL.test(line)) return `a spreadsheet may have added these quotes: ${AS_TABLE}`;
+  if (headerOf(line) !== undefined) return 'this header stands below a record: move it up';
+  if (!line.endsWith('\t')) return undefined;
+  const key = line.slice(0, -1);
+  if (key.includes('\t')) return `the value ends with a TAB: remove it, or ${AS_TABLE}`;
+  return isFirst && TITLE.test(key.trim()) ? `this may be a title: ${AS_TABLE}` : undefined;
 }

@@ -35,3 +35,9 @@ export function notText(bytes: Buffer): ExitError | undefined {
     : `${UNPACK}, as in \`${command} | holdfast import -\``;
   return usageError(remedy);
 }
+
+/** Whether `bytes` begin as Latin text in UTF-16 does: of the first four, every second is zero. */
+export function isUnmarkedUtf16(bytes: Buffer): boolean {
+  const [first, second, third, fourth] = bytes;
+  return (first === 0 && third === 0) || (second === 0 && fourth === 0);
+}

@@ -1,24 +1,28 @@
-/** Puts the records of an import concurrently, and retries while there is no leader. */
+/** Puts the records of an import in transactions, and retries while there is no leader. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { HoldfastError } from '../../base/index.ts';
-import { usageError } from '../exit.ts';
-import type { Progress } from '../progress.ts';
-import type { ImportRecord, Numbered } from './record.ts';
+import { HoldfastError, KIB } from '../../base/index.ts';
+import { op, type Registry } from '../../client/index.ts';
+import type { RegistryLimits } from '../../index.ts';
+import { checkLimits } from './limits.ts';
+import type { ImportRecord } from './record.ts';
+import type { RecordList } from './record-list.ts';
 
-export type Put = (record: ImportRecord) => Promise<unknown>;
-
-export interface ImportTotals {
-  acknowledged: number;
-  failed: number;
-  bad: number;
-  firstError: unknown;
-  /**
-   * Whether the import has stopped because the cluster was unavailable for longer than `--wait`.
-   */
-  stopped: boolean;
+export interface PutOptions {
+  /** The maximum number of puts in flight. */
+  readonly concurrency: number;
+  readonly waitMs: number;
+  readonly onProgress: (acknowledged: number, total: number) => void;
 }
 
-/** The error codes with which a put fails while the cluster is unavailable. */
+export interface ImportTotals {
+  readonly acknowledged: number;
+  /** The number of keys that were not acknowledged, including those that were never sent. */
+  readonly failed: number;
+  /** The error that has stopped the import. */
+  readonly error: unknown;
+}
+
+/** The error codes with which a call fails while the cluster is unavailable. */
 const UNAVAILABLE_CODES: ReadonlySet<string> = new Set([
   'no-quorum',
   'no-leader',
@@ -30,116 +34,96 @@ const UNAVAILABLE_CODES: ReadonlySet<string> = new Set([
   'session-expired',
 ]);
 const RETRY_DELAY_MS = 200;
+const BATCH_PUTS = 500;
+const BATCH_BYTES = 256 * KIB;
+/** An upper bound for the size of a put in a command, without its key and value. */
+const PUT_BYTES = 32;
 
 /**
- * Retries a put that failed because the cluster was unavailable, until no put has succeeded for
- * `waitMs`. That is safe, since putting a record twice gives the same key and value.
+ * Puts the records until all are acknowledged, or until the cluster rejects a transaction.
+ * @throws ExitError before the first put, if a record exceeds a limit
  */
-export function retryingPut(put: Put, waitMs: number): Put {
+export async function putRecords(
+  registry: Registry,
+  list: RecordList,
+  { concurrency, waitMs, onProgress }: PutOptions,
+): Promise<ImportTotals> {
+  const { records } = list;
+  const retrying = retrier(waitMs);
+  let limits: RegistryLimits;
+  try {
+    limits = await retrying(() => registry.limits.get());
+  } catch (error) {
+    return { acknowledged: 0, failed: records.length, error };
+  }
+  checkLimits(list, limits);
+  const maxPuts = Math.min(BATCH_PUTS, limits.maxTxnOps, concurrency);
+  // Every node accepts a command of the size of the largest value.
+  const batches = batchesOf(records, maxPuts, Math.min(BATCH_BYTES, limits.maxValueBytes));
+  let acknowledged = 0;
+  let firstError: unknown;
+  // A loop that throws closes the shared generator, which ends the other loops too.
+  const putBatches = async (): Promise<void> => {
+    for (const batch of batches) {
+      await retrying(() => putBatch(registry, batch));
+      acknowledged += batch.length;
+      onProgress(acknowledged, records.length);
+    }
+  };
+  const length = Math.min(Math.floor(concurrency / maxPuts), records.length);
+  await Promise.all(
+    Array.from({ length }, () => putBatches().catch((error) => void (firstError ??= error))),
+  );
+  return { acknowledged, failed: records.length - acknowledged, error: firstError };
+}
+
+function* batchesOf(
+  records: readonly ImportRecord[],
+  maxPuts: number,
+  maxBytes: number,
+): Generator<readonly ImportRecord[]> {
+  let batch: ImportRecord[] = [];
+  let bytes = 0;
+  for (const record of records) {
+    const size = Buffer.byteLength(record.key) + Buffer.byteLength(record.value) + PUT_BYTES;
+    if (batch.length === maxPuts || (batch.length > 0 && bytes + size > maxBytes)) {
+      yield batch;
+      batch = [];
+      bytes = 0;
+    }
+    batch.push(record);
+    bytes += size;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+function putBatch(registry: Registry, batch: readonly ImportRecord[]): Promise<unknown> {
+  const puts = batch.map(({ key, value, ttlMs }) =>
+    ttlMs === undefined ? op.put(key, value) : op.put(key, value, { ttl: `${ttlMs}ms` }),
+  );
+  return registry
+    .txn()
+    .then(...puts)
+    .commit();
+}
+
+/**
+ * Returns a function that retries calls while the cluster is unavailable, until none has succeeded
+ * for `waitMs`. That is safe, since putting a record twice gives the same key and value.
+ */
+export function retrier(waitMs: number): <T>(call: () => Promise<T>) => Promise<T> {
   let lastSuccess = performance.now();
-  return async (record) => {
+  return async (call) => {
     for (;;) {
       try {
-        await put(record);
+        const result = await call();
         lastSuccess = performance.now();
-        return;
+        return result;
       } catch (error) {
-        if (!isUnavailable(error) || performance.now() - lastSuccess >= waitMs) throw error;
+        const isUnavailable = error instanceof HoldfastError && UNAVAILABLE_CODES.has(error.code);
+        if (!isUnavailable || performance.now() - lastSuccess >= waitMs) throw error;
         await sleep(RETRY_DELAY_MS);
       }
     }
   };
-}
-
-function isUnavailable(error: unknown): boolean {
-  return error instanceof HoldfastError && UNAVAILABLE_CODES.has(error.code);
-}
-
-export async function putRecords(
-  records: AsyncIterable<Numbered>,
-  concurrency: number,
-  put: Put,
-  progress: Progress,
-  started: number,
-): Promise<ImportTotals> {
-  const totals: ImportTotals = {
-    acknowledged: 0,
-    failed: 0,
-    bad: 0,
-    firstError: undefined,
-    stopped: false,
-  };
-  const slots = createSlots(concurrency);
-  const putOne = (record: ImportRecord): void => {
-    void put(record)
-      .then(
-        () => void totals.acknowledged++,
-        (error: unknown) => {
-          totals.failed++;
-          totals.firstError ??= error;
-          totals.stopped ||= isUnavailable(error);
-        },
-      )
-      .finally(() => slots.give());
-    progress.update(() => progressLine(totals, started));
-  };
-  try {
-    for await (const { line, parsed } of records) {
-      if (parsed.type === 'bad') {
-        totals.bad++;
-        totals.firstError ??= usageError(`line ${line}: ${parsed.reason}`);
-      }
-      if (parsed.type !== 'record') continue;
-      await slots.take();
-      if (totals.stopped) {
-        slots.give();
-        break;
-      }
-      putOne(parsed.record);
-    }
-  } catch (error) {
-    // The input cannot be read any further. Count that as one bad record.
-    totals.bad++;
-    totals.firstError ??= error;
-  }
-  await slots.allFree();
-  return totals;
-}
-
-interface Slots {
-  /** Resolves once one more concurrent put may start. Only one caller may wait at a time. */
-  take(): Promise<void>;
-  give(): void;
-  allFree(): Promise<void>;
-}
-
-function createSlots(count: number): Slots {
-  let free = count;
-  let wake: (() => void) | undefined;
-  const until = async (condition: () => boolean): Promise<void> => {
-    while (!condition()) {
-      await new Promise<void>((resolve) => {
-        wake = resolve;
-      });
-    }
-  };
-  return {
-    take: async () => {
-      await until(() => free > 0);
-      free--;
-    },
-    give: () => {
-      free++;
-      wake?.();
-    },
-    allFree: () => until(() => free === count),
-  };
-}
-
-export function progressLine(totals: ImportTotals, started: number): string {
-  const seconds = (performance.now() - started) / 1000;
-  const rate = Math.round(totals.acknowledged / Math.max(seconds, 0.001));
-  const lost = totals.failed + totals.bad;
-  const failures = lost === 0 ? '' : `, ${lost} not imported`;
-  return `${totals.acknowledged} acknowledged in ${seconds.toFixed(1)} s (${rate}/s)${failures}`;
 }

@@ -1,88 +1,69 @@
-/** A record to import, and how it is parsed from a line or from the cells of a table. */
-import { isUtf8 } from 'node:buffer';
+/** A record to import, and how it is made from the fields of an object or the cells of a row. */
+import { printable } from '../../base/index.ts';
+import { ESCAPED, unescaped } from './spreadsheet-text.ts';
 
 export interface ImportRecord {
   readonly key: Uint8Array | string;
   readonly value: Uint8Array | string;
   /** The key's remaining TTL when it was exported. */
-  readonly ttlMs?: number;
+  readonly ttlMs?: number | undefined;
 }
 
-export type Parsed =
-  | {
-      readonly type: 'record';
-      readonly record: ImportRecord;
-      /** The names of the columns or fields whose content the record lacks. */
-      readonly leftOut?: readonly string[];
-      /** A `ttlMs` such as `60.000`, whose point may have been meant to separate thousands. */
-      readonly ambiguousTtl?: string;
-    }
-  | { readonly type: 'blank' }
-  | { readonly type: 'bad'; readonly reason: string };
+/** A fault of the record that is being read. Its message gives the cause and the remedy. */
+export class InputFault extends Error {}
 
-/** A parsed record, and the line at which it begins. */
-export interface Numbered {
-  readonly line: number;
-  readonly parsed: Parsed;
+/** The fields of a JSON object and the columns of a table, in the order of an export. */
+export const FIELDS = ['key', 'value', 'keyEncoding', 'valueEncoding', 'ttlMs'] as const;
+
+export type Field = (typeof FIELDS)[number];
+
+/** @throws InputFault */
+export function recordOf(fields: Readonly<Partial<Record<Field, unknown>>>): ImportRecord {
+  const key = contentOf('key', fields.key, fields.keyEncoding);
+  if (key.length === 0) throw new InputFault('the key is empty');
+  const value = contentOf('value', fields.value, fields.valueEncoding);
+  return { key, value, ttlMs: ttlOf(fields.ttlMs) };
 }
-
-export function bad(reason: string): Parsed {
-  return { type: 'bad', reason };
-}
-
-export const NOT_UTF8 =
-  "not UTF-8: specify the file's encoding, for example with --encoding windows-1252";
-
-/** The fields of a JSON object, or the cells under the header of a table. */
-export interface Fields {
-  readonly key: unknown;
-  readonly value: unknown;
-  readonly keyEncoding: unknown;
-  readonly valueEncoding: unknown;
-  readonly ttlMs: unknown;
-}
-
-export function recordOf(fields: Fields): Parsed {
-  const { key, value, keyEncoding, valueEncoding, ttlMs } = fields;
-  if (typeof key !== 'string' || key === '') {
-    return bad('needs a "key" that is a non-empty string');
-  }
-  if (value === undefined) return bad('needs a "value"');
-  const keyContent = contentOf(key, keyEncoding);
-  if (keyContent === undefined) return bad(`"keyEncoding" ${ONLY_BASE64}`);
-  const valueContent = contentOf(value, valueEncoding);
-  if (valueContent === undefined) return bad(`"valueEncoding" ${ONLY_BASE64}`);
-  const record = { key: keyContent, value: valueContent };
-  if (isAbsent(ttlMs)) return { type: 'record', record };
-  // `true` would be 1 ms, so the import would in effect delete the key.
-  const left = ttlMs === true ? NaN : Number(ttlMs);
-  if (!(left > 0)) return bad('"ttlMs" has to be a number of milliseconds above zero');
-  const parsed = { type: 'record', record: { ...record, ttlMs: Math.ceil(left) } } as const;
-  const isAmbiguous = typeof ttlMs === 'string' && /^\s*[1-9]\d{0,2}\.\d{3}\s*$/.test(ttlMs);
-  return isAmbiguous ? { ...parsed, ambiguousTtl: ttlMs.trim() } : parsed;
-}
-
-const ONLY_BASE64 = 'is not "base64", or the text that it describes is not valid base64';
 
 export function isAbsent(field: unknown): boolean {
   return field === undefined || field === null || field === '';
 }
 
-function unpadded(base64: string): string {
-  return base64.replace(/=+$/, '');
+/** Returns the fault for a column or field that has content, but no meaning to the import. */
+export function unknownField(what: 'column' | 'field', name: string): InputFault {
+  const remedy = 'remove it, or rename it; a TTL is "ttlMs", in milliseconds';
+  return new InputFault(`the unknown ${what} "${printable(name)}" would be lost: ${remedy}`);
 }
 
-/**
- * Decodes a record's key or value. Returns undefined if the content is invalid for its encoding.
- */
-function contentOf(content: unknown, encoding: unknown): Uint8Array | string | undefined {
-  if (isAbsent(encoding)) return typeof content === 'string' ? content : JSON.stringify(content);
-  if (encoding !== 'base64' || typeof content !== 'string') return undefined;
-  const bytes = Buffer.from(content, 'base64');
-  return unpadded(bytes.toString('base64')) === unpadded(content) ? bytes : undefined;
+function contentOf(name: 'key' | 'value', text: unknown, encoding: unknown): Uint8Array | string {
+  if (text === undefined) throw new InputFault(`the record has no "${name}"`);
+  if (typeof text !== 'string') throw new InputFault(`the "${name}" must be a string`);
+  if (!text.isWellFormed()) {
+    throw new InputFault(`the "${name}" has half of a surrogate pair: write such bytes as base64`);
+  }
+  if (isAbsent(encoding)) return text;
+  const named = typeof encoding === 'string' && encoding.toLowerCase();
+  if (named === ESCAPED) return unescaped(text);
+  if (named !== 'base64') {
+    throw new InputFault(`"${name}Encoding" must be empty, "base64" or "${ESCAPED}"`);
+  }
+  const bytes = fromBase64(unescaped(text));
+  if (bytes !== undefined) return bytes;
+  throw new InputFault(`the "${name}" is not base64: if it is text, clear "${name}Encoding"`);
 }
 
-/** The text of these bytes, or undefined when they are not UTF-8. */
-export function textOf(bytes: Buffer): string | undefined {
-  return isUtf8(bytes) ? bytes.toString('utf8') : undefined;
+/** Decodes base64, with or without padding; undefined for any other text. */
+export function fromBase64(text: string): Buffer | undefined {
+  const bytes = Buffer.from(text, 'base64');
+  const padded = text.padEnd(Math.ceil(text.length / 4) * 4, '=');
+  return bytes.toString('base64') === padded ? bytes : undefined;
+}
+
+function ttlOf(field: unknown): number | undefined {
+  if (isAbsent(field)) return undefined;
+  // Text may have only digits, since a spreadsheet may save 60000 as 60.000.
+  const ms = typeof field === 'string' && /^\s*\d+\s*$/.test(field) ? Number(field) : field;
+  if (typeof ms === 'number' && ms > 0) return Math.ceil(ms);
+  const rule = 'write milliseconds above zero, with digits only';
+  throw new InputFault(`the "ttlMs" is ${printable(JSON.stringify(field))}: ${rule}`);
 }

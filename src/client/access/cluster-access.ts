@@ -34,7 +34,6 @@ import type { ReadOptions } from '../api/keys.ts';
 import { resultOf, type QueryResult } from '../calls/results.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
-import { explainUnknown } from '../history/past-reads.ts';
 import { passwordLogin, tokenLogin } from '../auth/new-login.ts';
 import { newSecret } from '../time/environment.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
@@ -50,8 +49,6 @@ import { type RoleRights, withoutRight, withRight } from './right-values.ts';
 type Change = WithoutAt<RightsCommand>;
 type WithoutAt<One> = One extends unknown ? Omit<One, 'at'> : never;
 
-/** The first release that supports users. */
-const FIRST_RELEASE = '0.3.0';
 const SECRET_BYTES = 32;
 const NO_SECRET = new Uint8Array(0);
 const NO_LIMITS = { maxSessions: 0, writesPerSecond: 0 } as const;
@@ -91,14 +88,6 @@ export class ClientAccess implements ClusterAccess {
     await this.#change(this.#calls.deadline(options, 'call'), (rights) => {
       return { type: 'setGuest', roles: [rights.role('root').id], secret: NO_SECRET };
     });
-  }
-
-  close(options?: CloseAccessOptions): Promise<void> {
-    return this.enableAuth(options);
-  }
-
-  open(options?: CallOptions): Promise<void> {
-    return this.disableAuth(options);
   }
 
   async users(options: ReadOptions = {}): Promise<readonly UserDetails[]> {
@@ -385,8 +374,7 @@ export class ClientAccess implements ClusterAccess {
     options: ReadOptions,
     deadline: CallDeadline,
   ): Promise<QueryResult> {
-    const asked = this.#calls.query(query, consistencyOf(options), deadline);
-    return asked.catch(explainUnknown(FIRST_RELEASE));
+    return this.#calls.query(query, consistencyOf(options), deadline);
   }
 
   async #read(all: boolean, options: ReadOptions, deadline: CallDeadline): Promise<KnownRights> {

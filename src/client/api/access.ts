@@ -31,10 +31,6 @@ export interface NamesRight extends NamedRange {
  * `operate`, `backup`, or `admin` to change permissions and members.
  */
 export type Permission = NamesRight | ClusterPermission;
-/** @deprecated Use `Permission`. */
-export type Right = Permission;
-/** @deprecated Use `ClusterPermission`. */
-export type Power = ClusterPermission;
 
 /** A role's rights on a range of names. Exactly one of `key`, `prefix` and `start` is set. */
 export interface GrantDetails {
@@ -192,15 +188,14 @@ export interface ClusterAccess {
   /**
    * Enables authentication: revokes the role `root` from unauthenticated clients. Their sessions
    * are no longer renewed. Rejects with `invalid-argument` unless some user could still change
-   * rights afterwards, which requires the right `admin` and a login that never expires.
+   * rights afterwards, which requires the right `admin` and a login that never expires. It also
+   * rejects while others could get in without a login: with a secret, without `tls.ca`, or with
+   * `peerCertificates: 'any'`. A single node on loopback needs no `tls.ca`, and nodes with
+   * `insecure: true` are exempt.
    */
   enableAuth(options?: CloseAccessOptions): Promise<void>;
   /** Disables authentication: gives every client all rights again. */
   disableAuth(options?: CallOptions): Promise<void>;
-  /** @deprecated Use `enableAuth`. */
-  close(options?: CloseAccessOptions): Promise<void>;
-  /** @deprecated Use `disableAuth`. */
-  open(options?: CallOptions): Promise<void>;
 
   /**
    * Returns the users who opened the sessions with these ids. Requires the right `sessions`. A node

@@ -101,8 +101,7 @@ export interface ConnectOptions extends RegistryOptions, LoginOptions {
  * - `srv:NAME`: the SRV records of a name, which include ports.
  * - `dns://SERVER/NAME:PORT` and `srv://SERVER/NAME` query that DNS server, such as
  *   `10.0.0.2:8600`. The targets of SRV records are resolved there too, or else by the system.
- * - `local:FIRST-LAST`: these ports of 127.0.0.1, which need not all be in use. With `?expect=N`, a
- *   cluster is bootstrapped only once N replicas run.
+ * - `local:FIRST-LAST`: these ports of 127.0.0.1, which need not all be in use.
  * - A list of `host:port`, or a function that returns one. The function is called repeatedly.
  */
 export type Discover =

@@ -89,7 +89,8 @@ export type LeadFunction = (
 export interface Election {
   /**
    * Waits to become the leader, then proclaims `value`. `try`, `wait` and `signal` work as in
-   * `lock`. Opens a session for the campaign unless one is given.
+   * `lock`, but `timeout` limits only each request. Opens a session for the campaign unless one is
+   * given. Rejects with `invalid-argument` if an ordinary key has the election's name.
    */
   campaign(value: Value | object, options?: CampaignOptions): Promise<Leadership>;
   /**

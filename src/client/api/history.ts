@@ -63,7 +63,7 @@ export interface ChangesPage {
 /** The changes of one revision: those of one command, or expirations that happened together. */
 export interface RevisionChanges extends RevisionDate {
   /** When the revision was written, in ms of cluster time. */
-  readonly time: number;
+  readonly clusterTime: number;
   /** Id of the node that received the command; empty for expirations. */
   readonly node: string;
   /**

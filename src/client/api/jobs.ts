@@ -192,7 +192,7 @@ export interface ListJobsOptions<State extends JobState | 'done' = JobState> ext
   readonly queue?: string | undefined;
   /** All but `done` by default. */
   readonly state?: State | undefined;
-  /** 100 by default. */
+  /** Maximum number of jobs; all by default. */
   readonly limit?: number | undefined;
   /** Start after the job with this `cursor`. */
   readonly after?: string | undefined;

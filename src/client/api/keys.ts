@@ -33,7 +33,7 @@ export interface PutOptions extends CallOptions {
   readonly ephemeral?: boolean;
   /**
    * Also acquire the lock with the key's name, in the same revision. If the lock is not free, the
-   * whole put is rejected.
+   * whole put is rejected. Without `session`, that includes a lock which this client holds.
    */
   readonly lock?: boolean;
   /** Make the call in this session instead of the registry's own. */
@@ -88,7 +88,7 @@ export interface CountOptions extends GetOptions {
 }
 /** Options of `list` and `records`. */
 export interface ListOptions extends CountOptions {
-  /** Maximum number of records in the page; 0 returns none. */
+  /** Maximum number of records; all by default. 0 returns none. */
   readonly limit?: number;
   /** Return records with empty values. */
   readonly keysOnly?: boolean;
@@ -99,7 +99,11 @@ export interface ListOptions extends CountOptions {
   readonly after?: Key | undefined;
   /**
    * The field to sort by, `key` by default. Ties are in key order. `limit` is applied after
-   * sorting.
+   * sorting. By `value`, numbers come first in their order, and then all other values by
+   * their bytes; in a transaction that requires cluster level 8.
+   *
+   * In another order than by key, the records must fit into one response of 1 MiB, or the call
+   * rejects with `too-large`. A `limit` makes them fewer.
    */
   readonly sortBy?: 'key' | 'version' | 'createRevision' | 'modRevision' | 'value';
   /** Reverses the order. When sorting by key, the node reads only the keys of the page. */
@@ -130,9 +134,9 @@ export interface RegistryRecord {
   readonly session: number | undefined;
   /**
    * When the key expires, in ms of cluster time, which starts when the cluster is bootstrapped.
-   * Undefined if the key never expires.
+   * `Timeline.dateOf` converts it to a date. Undefined if the key never expires.
    */
-  readonly expiresAt: number | undefined;
+  readonly untilClusterTime: number | undefined;
   /**
    * Time until the key expires, in ms, as of the response. With fixed peers, a follower counts from
    * its last log entry, which may be old in an idle cluster. Undefined if the key never expires, in
@@ -148,7 +152,7 @@ export interface RegistryRecord {
   /** Id of the node that received the last write of the key. */
   readonly node: string;
   /** When the key was last changed, in ms of cluster time. */
-  readonly time: number;
+  readonly clusterTime: number;
   /** The value as UTF-8 text. */
   text(): string;
   /** The value parsed as JSON. Throws a `SyntaxError` when it is not valid JSON. */

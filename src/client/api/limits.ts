@@ -11,8 +11,8 @@ export interface ClusterLimits {
   /**
    * Changes the given limits for the whole cluster, effective immediately, and resolves to all
    * active limits. Existing data above a lowered limit is kept. Rejects with `invalid-argument` for
-   * limits that are invalid or contradict each other, and with `invalid-command` while a member of
-   * the cluster runs release 0.1.0.
+   * limits that are invalid or contradict each other, and with `invalid-command` while the cluster
+   * is at level 1.
    *
    * @example
    * await registry.limits.set({ maxValueBytes: 4 * 1_048_576 });

@@ -29,9 +29,9 @@ export interface LockQueueEntry extends LockRef {
    * When the session joined the queue, in ms of cluster time; when `delayed`, when the session
    * ended.
    */
-  readonly since: number;
+  readonly sinceClusterTime: number;
   /**
-   * Time in ms that has elapsed since the time in `since`. In a read at an earlier revision, it is
+   * Time in ms that has elapsed since `sinceClusterTime`. In a read at an earlier revision, it is
    * counted up to that revision's time.
    */
   readonly ageMs: number;
@@ -42,8 +42,7 @@ export interface LockQueueEntry extends LockRef {
    */
   readonly remainingMs: number | undefined;
 }
-/** @deprecated Use `LockQueueEntry`. */
-export type LockPlace = LockQueueEntry;
+
 /** A lock that is held, as `locks` lists it. */
 export interface LockDetails {
   readonly name: string;
@@ -72,7 +71,7 @@ export interface LocksOptions extends GetOptions {
 /** A page of held locks, as `locks` returns it. */
 export interface LocksPage {
   readonly locks: readonly LockDetails[];
-  /** The revision at which the locks were read. */
+  /** The revision at which the read began. A long list of the present may show later changes. */
   readonly revision: number;
   readonly more: boolean;
 }

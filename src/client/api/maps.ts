@@ -69,7 +69,7 @@ export interface MapEntry<T> {
   readonly revision: number;
 }
 
-/** A stored value that the schema or codec rejects. Reads of the map omit it. */
+/** A stored value that the schema or codec rejects. Lists of the map and its `size` omit it. */
 export interface InvalidMapEntry {
   /** The key as text. Bytes that are not valid UTF-8 appear as U+FFFD. */
   readonly key: string;
@@ -82,7 +82,7 @@ export type MapEvent<T> =
   | { readonly type: 'put'; readonly key: string; readonly value: T; readonly revision: number }
   | { readonly type: 'remove'; readonly key: string; readonly revision: number }
   /**
-   * The schema or codec rejects the new value. The map omits the key until it has a valid value.
+   * The schema or codec rejects the new value. `get` throws until the key has a valid value.
    */
   | ({ readonly type: 'invalid' } & InvalidMapEntry);
 
@@ -139,9 +139,11 @@ export interface RegistryMap<Out, In = Out> extends AsyncDisposable {
   /** The revision up to which this process's copy of the map contains all changes. */
   readonly revision: number;
   readonly size: number;
+  /** Throws `invalid-value` if the stored value fails the schema or codec. */
   get(key: string): Out | undefined;
+  /** Whether the key has a value, valid or not. */
   has(key: string): boolean;
-  /** All keys in byte order. `entries` and `toList` use the same order. */
+  /** The keys of all valid values, in byte order. `entries` and `toList` use the same order. */
   keys(): readonly string[];
   entries(): readonly MapEntry<Out>[];
   /** All entries as pairs, ready for `new Map`. */

@@ -102,12 +102,13 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   /** Another name for `persist`. */
   removeTtl(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
   /**
-   * Returns one page of the records under a prefix, in key order. The server may end a page before
-   * `limit` to bound its size; `more` is then true.
+   * Returns the records under a prefix, in key order and as of one revision: all of them, or the
+   * first `limit`.
    */
   list(options?: ListOptions): Promise<ListPage>;
   /**
-   * Yields all records as of one revision, reading them in pages.
+   * Yields all records as of one revision, reading them in pages. A loop may take any time: after a
+   * second, the remaining pages are read ahead and kept in memory.
    * @example
    * for await (const record of registry.records({ prefix: 'users/' })) console.log(record.key);
    */
@@ -166,8 +167,9 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * no side effects. The key keeps its TTL and session. Resolves to the new record. If `change`
    * returns undefined, nothing is written, and the call resolves to what it read.
    *
-   * A client's updates of one key run in turn. The call rejects with the error of `change`, or with
-   * `timeout` at its deadline.
+   * A client's updates of one key run in turn. Those that wait may be stored as one change, and all
+   * but the last then get their own value with the revision from before that change. The call
+   * rejects with the error of `change`, or with `timeout` at its deadline.
    *
    * @example
    * await registry.update('notes/7', (record) => `${record?.text() ?? ''}one more line\n`);
@@ -203,10 +205,9 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   acquire(name: Key, options?: AcquireOptions): Promise<Lock>;
   /**
-   * Acquires a lock between processes: the client holds it, whereas `withLock` also excludes
-   * callers within a process. A client that locks again gets the same lock at once, and the last
-   * `unlock` releases it. With `session`, that session holds the lock instead. Without it, a
-   * client warns once if two calls hold a lock at the same time, as concurrent requests would.
+   * Acquires a lock for one caller at a time, in this process as in others. The holder writes the
+   * key of that name without a `session`. Give each `lock` one `unlock`, also after a loss. With
+   * `session`, that session holds the lock for all its callers.
    *
    * Waits in the lock's queue unless `try` is set. Rejects with `locked` (with `try`),
    * `lock-timeout` (with `wait`), or `session-expired`. `Session.lock` has the details.
@@ -221,12 +222,12 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   lock(name: Key, options?: LockOptions): Promise<Lock>;
   /**
-   * Ends this client's latest hold from `lock` or from a put with `lock`, and releases the lock if
-   * no other hold remains. It never ends a hold of `withLock` or `acquire`, or one in another
-   * session than the registry's own.
+   * Ends the current hold from `lock` or from a put with `lock`, whoever calls it. It never ends a
+   * hold of `withLock` or `acquire`, or one in a session from `openSession`.
    *
    * Rejects with `not-held` if there is no such hold. If the lock has passed on, it ends the hold,
-   * and rejects with `not-held` or `session-expired`. After any other error, call it again.
+   * and rejects with `not-held` or `session-expired`. If the cluster does not respond, it resolves,
+   * and the release goes on in the background.
    */
   unlock(name: Key): Promise<void>;
   /**
@@ -271,9 +272,8 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   lockQueue(name: Key, options?: GetOptions): Promise<readonly LockQueueEntry[]>;
   /**
-   * Returns one page of the held locks in the order of their names. The server may end a page
-   * before `limit` to bound its size; `more` is then true. With `revision` it lists the locks that
-   * were held then.
+   * Returns the held locks in the order of their names: all of them, or the first `limit`. With
+   * `revision` it lists the locks that were held then.
    */
   locks(options?: LocksOptions): Promise<LocksPage>;
   /**
@@ -375,8 +375,8 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   timeline(options?: ReadOptions): Promise<Timeline>;
   /**
-   * Returns one page of past changes to keys and locks, newest first. Without a prefix it includes
-   * the entries of maps and tables.
+   * Returns past changes to keys and locks, newest first: all of the history, or `limit` revisions.
+   * Without a prefix it includes the entries of maps and tables.
    *
    * @example
    * const { revisions } = await registry.changes({ prefix: 'jobs/', limit: 20 });
@@ -395,6 +395,20 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
     revisions: readonly number[],
     options?: ReadOptions,
   ): Promise<readonly (KnownSession | undefined)[]>;
+  /**
+   * Returns when each of these sessions got its lock, which is later than `sinceClusterTime` if it
+   * had to wait. An item is undefined while the session waits, and if the responding node does not
+   * know the date. A node knows the grants within its history, and those of present holders that it
+   * has applied since its start or its last received snapshot.
+   *
+   * @example
+   * const queue = await registry.lockQueue('orders');
+   * const dates = await registry.grantDates(queue.map((one) => ({ ...one, name: 'orders' })));
+   */
+  grantDates(
+    holders: readonly (LockRef & { readonly name: Key })[],
+    options?: ReadOptions,
+  ): Promise<readonly (Date | undefined)[]>;
 
   /**
    * Yields changes as they are committed, from now or from a given revision, until the watch is

@@ -20,11 +20,8 @@ export interface SessionKeysOptions extends ReadOptions {
 
 /** An open session, as `session` returns it. */
 export interface SessionWithKeys extends SessionDetails {
-  /**
-   * Time until the session expires unless it is renewed. Undefined while the leader runs a release
-   * before 0.3.0.
-   */
-  readonly remainingMs: number | undefined;
+  /** Time until the session expires unless it is renewed. */
+  readonly remainingMs: number;
   /**
    * The keys that are deleted when the session ends, in key order. Entries of lock queues, tables
    * and maps are not included.

@@ -7,8 +7,8 @@ export interface SessionLockOptions extends CallOptions {
   readonly try?: boolean;
   /**
    * Maximum time to wait for a lock that is taken, after which the call rejects with
-   * `lock-timeout`. Without it the wait has no limit. Until the cluster has responded, `timeout` is
-   * the limit.
+   * `lock-timeout`. Beside it, `timeout` limits each request. Without it, `timeout` limits the
+   * whole call, and without either the wait has no limit.
    */
   readonly wait?: Duration;
   /** Data for users who inspect the lock, shown by `lockQueue` and `locks`. */
@@ -56,8 +56,8 @@ export interface Lock extends AsyncDisposable {
    */
   readonly signal: AbortSignal;
   /**
-   * Ends this hold, and releases the lock unless another call holds it in the same session. Can be
-   * called repeatedly, also after a failure.
+   * Ends this hold, and releases the lock unless another call holds it in the same session. After a
+   * failure the release goes on in the background. A repeat is harmless.
    */
   unlock(options?: CallOptions): Promise<void>;
 }

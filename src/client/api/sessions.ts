@@ -65,14 +65,14 @@ export interface SessionDetails {
   readonly ttlMs: number;
   readonly label: string;
   /**
-   * The client that opened the session. Absent for clients of release 0.1.0, and if this
+   * The client that opened the session. Absent if release 0.1.0 opened it, or if this
    * description and the session's `metadata` together exceeded the size limit.
    */
   readonly client?: ClientInfo;
   /** The option `metadata` with which the session was opened; empty without it. */
   readonly metadata: Uint8Array;
   /** When the session was opened, in ms of cluster time. */
-  readonly openedAt: number;
+  readonly sinceClusterTime: number;
   readonly trapExits: boolean;
   /** Number of keys that the session owns now, including its entries in lock queues. */
   readonly keys: number;
@@ -80,7 +80,7 @@ export interface SessionDetails {
    * When the session ended, in ms of cluster time; `end` gives the reason. Both are set only in a
    * read at an earlier revision, for a session that has ended since.
    */
-  readonly endedAt?: number;
+  readonly untilClusterTime?: number;
   readonly end?: SessionEnd;
 }
 

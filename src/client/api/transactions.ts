@@ -101,7 +101,8 @@ export interface Transaction<Then extends Operations, Else extends Operations> {
   /**
    * Runs one branch atomically, in one revision. Rejects with `locked` if it would change a key
    * whose lock another session holds, with `too-large` if it exceeds a limit, and with
-   * `invalid-argument` if it changes a key twice.
+   * `invalid-argument` if it changes a key twice. It also rejects if a builder that `if`, `then` or
+   * `else` returned was neither extended nor committed, since its arguments would be lost.
    */
   commit(options?: WriteOptions): Promise<TransactionOutcome<Then, Else>>;
 }

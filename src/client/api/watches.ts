@@ -17,7 +17,10 @@ export interface WatchOptions {
   readonly start?: Key;
   /** End of the range, exclusive; it must be after `start`. */
   readonly end?: Key;
-  /** First revision to include. By default the watch begins with the next one. */
+  /**
+   * First revision to include. By default the watch begins with the next one, and the client's
+   * later writes wait until it has started.
+   */
   readonly from?: number;
   /** Only puts, or only deletes. The server filters, so other events are not sent. */
   readonly events?: 'put' | 'delete';
@@ -83,7 +86,7 @@ export interface WatchProgress {
 export interface Watch<Item = WatchEvent> extends AsyncIterable<Item>, AsyncDisposable {
   /**
    * Resolves once the server has registered the watch: it will deliver all changes committed after
-   * that.
+   * that. Await it before another client writes.
    */
   readonly started: Promise<{ readonly revision: number }>;
   /**

@@ -18,6 +18,8 @@ interface CachedKeys {
   readonly keys: Promise<LoginKeys>;
 }
 
+export class PasswordCallbackError extends Error {}
+
 /** A client's credentials. All its connections share them, so the password is hashed only once. */
 export interface Credentials {
   readonly method: SecretType;
@@ -108,10 +110,12 @@ class PasswordCredentials implements Credentials {
       password = await this.#password();
     } catch (error) {
       const message = `the password callback failed: ${messageOf(error)}`;
-      throw new Error(message, { cause: error });
+      throw new PasswordCallbackError(message, { cause: error });
     }
     if (typeof password === 'string') return password;
-    throw new Error(`the password callback must return a string, not ${typeof password}`);
+    throw new PasswordCallbackError(
+      `the password callback must return a string, not ${typeof password}`,
+    );
   }
 
   accepted(): void {

@@ -18,7 +18,8 @@ import {
   type ProofTerms,
 } from '../../wire/index.ts';
 import type { EndpointEvents, OpenEndpoint, RejectionCode } from '../link/link.ts';
-import type { ActsFor, Credentials } from './credentials.ts';
+import { PasswordCallbackError, type ActsFor, type Credentials } from './credentials.ts';
+import type { DialFault } from '../link/dial-faults.ts';
 
 const NONCE_BYTES = 16;
 /**
@@ -93,8 +94,9 @@ class LoginChannel implements Channel, EndpointEvents {
     this.#events.reached?.();
   }
 
-  dialing(slowStep: () => string): void {
-    this.#events.dialing?.(() => (this.#state === 'opening' ? slowStep() : ' (during the login)'));
+  dialing(slowStep: () => string, isResolving: () => boolean): void {
+    const step = (): string => (this.#state === 'opening' ? slowStep() : ' (during the login)');
+    this.#events.dialing?.(step, isResolving);
   }
 
   arriving(): void {
@@ -126,10 +128,10 @@ class LoginChannel implements Channel, EndpointEvents {
     else this.#held.push(() => this.#forward(response));
   }
 
-  closed(reason: string, code?: RejectionCode): void {
+  closed(reason: string, code?: RejectionCode, fault?: DialFault): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
-    this.#events.closed(reason, code);
+    this.#events.closed(reason, code, fault);
   }
 
   close(): void {
@@ -225,7 +227,8 @@ class LoginChannel implements Channel, EndpointEvents {
       this.#proven = { keys, terms };
       this.#step({ type: 'prove', proof: prove(keys, terms) });
     } catch (error) {
-      this.#fail(messageOf(error));
+      const fault = error instanceof PasswordCallbackError ? 'password-callback' : undefined;
+      this.#fail(messageOf(error), undefined, fault);
     }
   }
 
@@ -240,7 +243,7 @@ class LoginChannel implements Channel, EndpointEvents {
     for (const go of held) go();
   }
 
-  #fail(reason: string, code?: RejectionCode): void {
+  #fail(reason: string, code?: RejectionCode, fault?: DialFault): void {
     if (this.#state === 'closed') return;
     this.#channel?.close();
     const outcome = 'not-applied';
@@ -248,7 +251,7 @@ class LoginChannel implements Channel, EndpointEvents {
       const error = { type: 'error', id, code: code ?? 'not-logged-in', message: reason } as const;
       this.#events.response({ ...error, outcome, leader: '' });
     }
-    this.closed(reason, code);
+    this.closed(reason, code, fault);
   }
 }
 

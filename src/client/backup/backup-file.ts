@@ -4,7 +4,7 @@ import { open, unlink, type FileHandle } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import { rename } from '../../system/rename.ts';
-import { syncNames } from '../../system/sync-names.ts';
+import { syncHandle, syncNames } from '../../system/sync-names.ts';
 import { unawaited } from '../../system/index.ts';
 import type { ReadSnapshot, SnapshotSummary } from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
@@ -14,8 +14,11 @@ import { withSource, type BackupSource } from './backup-source.ts';
 import { backupTarget } from './backup-target.ts';
 import type { SaveOptions } from '../api/backup.ts';
 
-/** A backup that was read completely and is valid. */
-export interface BackupReport extends BackupMetadata, SnapshotSummary {
+/**
+ * A backup that was read completely and is valid. One of a machine in place of the registry has 0
+ * for its revisions, keys and sessions.
+ */
+export interface BackupReport extends BackupMetadata, Omit<SnapshotSummary, 'time'> {
   /** Size of the backup in bytes, after gzip is unpacked. */
   readonly bytes: number;
 }
@@ -24,7 +27,8 @@ export interface BackupReport extends BackupMetadata, SnapshotSummary {
  * Writes a backup to a file and resolves to its size. The bytes first go to `FILE.part`, or with
  * `force` to a uniquely named file that ends in `.part`. That file is synced and then renamed, so
  * an interrupted save leaves no incomplete backup under the final name. A symbolic link is kept,
- * and its target is written. A pipe or device is written directly.
+ * and its target is written. A pipe or device is written directly. Only the file's owner may read
+ * it.
  *
  * @throws HoldfastError `invalid-argument` if the file or its `.part` file exists and `force` is
  * not set, or if it cannot be created. Also throws the errors of the backup itself, and those of
@@ -74,7 +78,7 @@ async function writePart(
 
 async function openNew(path: string, flags: 'w' | 'wx'): Promise<FileHandle> {
   try {
-    return await open(path, flags);
+    return await open(path, flags, 0o600);
   } catch (cause) {
     const isThere = (cause as NodeJS.ErrnoException).code === 'EEXIST';
     const text = isThere
@@ -97,7 +101,7 @@ async function writeTo(
       bytes += chunk.length;
       unawaited('`onProgress` of `saveBackup`', onProgress?.(bytes));
     }
-    if ((await handle.stat()).isFile()) await handle.sync();
+    if ((await handle.stat()).isFile()) await syncHandle(handle);
     return bytes;
   } finally {
     await handle.close();
@@ -108,6 +112,8 @@ async function writeTo(
 export interface LoadedBackup {
   readonly report: BackupReport;
   readonly image: ReadSnapshot;
+  /** Present if the state is opaque. `image` is then unused. */
+  readonly machineVersion?: number;
 }
 
 interface EmptyImage extends ReadSnapshot {
@@ -116,23 +122,31 @@ interface EmptyImage extends ReadSnapshot {
 }
 
 /**
- * Reads a whole backup, and loads its snapshot into `image`, an empty in-memory state.
+ * Reads a whole backup, and loads its snapshot into `image`, an empty in-memory state. An opaque
+ * state goes to `takeOpaque`, and is rejected without it.
  * @throws HoldfastError `corrupt-data` or `wrong-version`; MalformedBytesError
  */
 export async function loadBackup(
   chunks: AsyncIterable<Uint8Array>,
   image: EmptyImage,
+  takeOpaque?: (chunk: Uint8Array) => void,
 ): Promise<LoadedBackup> {
-  const decoder = new BackupDecoder((chunk) => image.push(chunk));
+  const decoder = new BackupDecoder((chunk) => image.push(chunk), takeOpaque);
   let bytes = 0;
   for await (const chunk of chunks) {
     decoder.push(chunk);
     bytes += chunk.length;
   }
   const metadata = decoder.finish();
+  const { machineVersion } = decoder;
+  if (machineVersion !== undefined) {
+    const counts = { compactRevision: 0, keys: 0, sessions: 0 };
+    return { report: { ...metadata, ...counts, bytes }, image, machineVersion };
+  }
   const summary = image.finish();
   checkAgreement(metadata, summary);
-  return { report: { ...metadata, ...summary, bytes }, image };
+  const { time: _time, ...counts } = summary;
+  return { report: { ...metadata, ...counts, bytes }, image };
 }
 
 /**
@@ -142,18 +156,27 @@ export async function loadBackup(
  * memory; `invalid-argument` when the file cannot be read, or is a snapshot of etcd.
  */
 export async function inspectBackup(source: BackupSource): Promise<BackupReport> {
+  return (await checkBackup(source, 'any')).report;
+}
+
+/** `inspectBackup` for callers that treat an opaque state differently, or accept none. */
+export async function checkBackup(
+  source: BackupSource,
+  accepted: 'any' | 'registry',
+): Promise<LoadedBackup> {
+  const takeOpaque = accepted === 'any' ? (): void => undefined : undefined;
   // Loaded on demand: nothing else in a client needs the state machine.
   const { SnapshotImage } = await import('../../registry/index.ts');
   return await withSource(source, async ({ isOfEtcd, bytes }) => {
     if (isOfEtcd) throw new HoldfastError('invalid-argument', ETCD_SNAPSHOT_REMEDY);
-    return (await loadBackup(bytes, new SnapshotImage())).report;
+    return await loadBackup(bytes, new SnapshotImage(), takeOpaque);
   });
 }
 
 function checkAgreement(metadata: BackupMetadata, summary: SnapshotSummary): void {
-  if (metadata.revision === summary.revision && metadata.time === summary.time) return;
+  if (metadata.revision === summary.revision && metadata.clusterTime === summary.time) return;
   const text =
-    `damaged backup: its header has revision ${metadata.revision} at ${metadata.time}, its ` +
-    `contents are revision ${summary.revision} at ${summary.time}; use another backup`;
+    `damaged backup: its header has revision ${metadata.revision} at ${metadata.clusterTime}, ` +
+    `its contents are revision ${summary.revision} at ${summary.time}; use another backup`;
   throw new HoldfastError('corrupt-data', text);
 }

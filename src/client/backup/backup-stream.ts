@@ -10,21 +10,14 @@ import { onAbort } from '../../system/index.ts';
 import { type Exchange } from '../link/connection.ts';
 import { dateOf, type ClientEnvironment } from '../time/environment.ts';
 import { errorFromWire } from '../link/errors.ts';
-import type { OpenEndpoint } from '../link/link.ts';
+import type { BackupEndpoints } from '../link/link.ts';
 import { Connection } from '../link/connection.ts';
 import type { BackupOptions } from '../api/backup.ts';
 
-export interface BackupSource {
-  /**
-   * Node addresses, tried in order. The first node that accepts the request sends the whole backup.
-   */
-  readonly endpoints: readonly string[];
-  readonly open: OpenEndpoint;
+export interface BackupSource extends BackupEndpoints {
   readonly environment: ClientEnvironment;
-  readonly connectTimeoutMs: number;
   /** Maximum time for each endpoint to start the backup. */
   readonly startTimeoutMs: number;
-  readonly silenceMs: number;
 }
 
 /** Receives a backup over a separate connection, so that other calls do not wait behind it. */

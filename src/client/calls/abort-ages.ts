@@ -20,6 +20,7 @@ export class AbortAges {
     while (hasTimedOut(this.#watched[0]?.signal)) this.#add(this.#watched.shift()!, nowMs);
     const { signal } = deadline;
     if (signal === undefined) return false;
+    if (!this.#mayBeShort(deadline)) return signal.aborted;
     if (signal.aborted) {
       if (signal !== this.#lastAborted) this.#add(deadline, nowMs);
       this.#lastAborted = signal;
@@ -40,8 +41,10 @@ export class AbortAges {
   }
 
   /** Returns how long before its deadline a call's signal is expected to abort. */
-  earlyMs({ signal, timeoutMs = 0 }: CallDeadline): number {
-    const isKnown = signal !== undefined && this.#count >= MANY_ABORTS && timeoutMs < Infinity;
+  earlyMs(deadline: CallDeadline): number {
+    const { timeoutMs } = deadline;
+    const isKnown =
+      this.#count >= MANY_ABORTS && timeoutMs < Infinity && this.#mayBeShort(deadline);
     return isKnown ? Math.max(0, timeoutMs - this.#greatestMs) : 0;
   }
 
@@ -49,6 +52,15 @@ export class AbortAges {
     this.#count = this.#greatestMs = 0;
     this.#watched = [];
     this.#latest = this.#lastAborted = undefined;
+  }
+
+  /**
+   * Whether a call's signal may be like those that have aborted. It is not if the call has its own
+   * `timeout`, or if the signal had outlived those when the call began.
+   */
+  #mayBeShort({ deadlineMs, timeoutMs, signalSinceMs }: CallDeadline): boolean {
+    if (signalSinceMs === undefined) return false;
+    return this.#count < MANY_ABORTS || deadlineMs - timeoutMs - signalSinceMs <= this.#greatestMs;
   }
 
   #add(deadline: CallDeadline, nowMs: number): void {
@@ -59,8 +71,8 @@ export class AbortAges {
   }
 }
 
-/** NaN for an internal call, whose deadline does not show when it began. */
-function ageOf({ deadlineMs, timeoutMs = NaN }: CallDeadline, nowMs: number): number {
+/** NaN for a call with an infinite timeout. */
+function ageOf({ deadlineMs, timeoutMs }: CallDeadline, nowMs: number): number {
   return nowMs - (deadlineMs - timeoutMs);
 }
 

@@ -97,8 +97,9 @@ export interface ClientSessions {
    * @param cleanUp is awaited before a rejection, with the removal of what may be left
    */
   openWithLock(
-    options: SessionOptions,
+    options: Pick<SessionOptions, 'label' | 'ttl'>,
     command: Extract<RegistryCommand, { type: 'lock' }>,
+    deadline: CallDeadline,
     cleanUp: (undo: () => Promise<void>, ttlMs: number) => Promise<void>,
   ): Promise<OpenedWithLock>;
   /** Sends a write that opens the registry's own session. Returns undefined if it cannot. */

@@ -2,14 +2,12 @@
 import type { HoldfastError } from '../../base/index.ts';
 import { onAbort } from '../../system/index.ts';
 import { abortedBy } from '../link/errors.ts';
-import { NO_DEADLINE, type CallDeadline } from '../time/call-deadline.ts';
+import { fixedDeadline, type CallDeadline } from '../time/call-deadline.ts';
 import { Alarm, Deadlines } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { CallWindow, type WindowSizes } from './call-window.ts';
 import { Rejections } from './rejections.ts';
-
-/** A patient call may wait for this many times its timeout. */
-const PATIENCE = 4;
+import { fillsMemory, rejectionForMemory } from './waiting-memory.ts';
 
 /** An element of the ring of waiting calls. */
 class Waiter {
@@ -46,7 +44,8 @@ export class CallGate {
 
   /** Whether `rejection` may reject a call. */
   get isOverloaded(): boolean {
-    return this.#load >= this.#window.size && this.#window.isSelective;
+    if (this.#load < this.#window.size) return false;
+    return this.#window.isSelective || fillsMemory(this.#load);
   }
 
   /** Gives the window a fixed size. Waiting calls use new capacity once the next call ends. */
@@ -56,8 +55,9 @@ export class CallGate {
 
   /** Rejects a new call if it could not finish behind the others. */
   rejection(deadline: CallDeadline): Promise<never> | undefined {
-    const mayEnter = this.#load < this.#window.size || this.#window.mayWait(this.#load, deadline);
-    return mayEnter ? undefined : this.#rejections.later();
+    if (this.#load < this.#window.size) return undefined;
+    if (fillsMemory(this.#load)) return rejectionForMemory(this.#environment);
+    return this.#window.mayWait(this.#load, deadline) ? undefined : this.#rejections.later();
   }
 
   /** Starts a call if the window has capacity. Otherwise the caller must `wait`. */
@@ -69,13 +69,12 @@ export class CallGate {
   }
 
   /**
-   * Resolves to the call's deadline once it has started, or rejects if it could no longer finish.
-   * @param isPatient begins the call's time again when it starts, unless calls fail in numbers
+   * Resolves to the time at which the call has started, or rejects if it could no longer finish.
+   * @param isPatient begins a default timeout again when it starts, unless calls fail in numbers
    */
-  wait(deadline: CallDeadline, isPatient = false): Promise<CallDeadline> {
+  wait(deadline: CallDeadline, isPatient = false): Promise<number> {
     const { deadlineMs, signal } = deadline;
     const sinceMs = this.#environment.now();
-    const leftMs = deadlineMs - sinceMs;
     if (signal?.aborted === true) return Promise.reject(abortedBy(signal));
     const window = this.#window;
     const rejection = this.rejection(deadline);
@@ -91,7 +90,7 @@ export class CallGate {
         window.dropped(--this.#load, deadline);
         reject(error);
       };
-      const timeout = new Alarm(isPatient ? sinceMs + PATIENCE * leftMs : deadlineMs, fail);
+      const timeout = new Alarm(isPatient ? deadline.endOfPatience() : deadlineMs, fail);
       const ignoreAbort = onAbort(signal, () => fail(abortedBy(signal!)));
       this.#deadlines.add(timeout);
       waiter.onTurn = () => {
@@ -99,18 +98,24 @@ export class CallGate {
         const isAfresh = isPatient && !window.isFailing && endMs === deadline.deadlineMs;
         // Also a patient call that is late makes the window shed new ones.
         const mayStart = window.mayStart(this.#inFlight, sinceMs, endMs);
-        if (!isAfresh && !mayStart) return fail();
+        const hasRestarted = isAfresh && deadline.restart();
+        if (!hasRestarted && !mayStart) return fail();
         stopWaiting();
         this.#inFlight++;
-        const sentAtMs = this.#environment.now();
-        resolve({ ...deadline, sentAtMs, deadlineMs: isAfresh ? sentAtMs + leftMs : deadlineMs });
+        resolve(this.#environment.now());
       };
     });
   }
 
-  /** Ends a call that has started. */
-  leave(deadline: CallDeadline = NO_DEADLINE): void {
-    this.#window.ended(--this.#load, deadline, deadline.sentAtMs);
+  /**
+   * Ends a call that has started.
+   * @param sentAtMs the result of `wait`, if the call had to wait
+   */
+  leave(
+    deadline: CallDeadline = fixedDeadline(this.#environment, Infinity),
+    sentAtMs?: number,
+  ): void {
+    this.#window.ended(--this.#load, deadline, sentAtMs);
     this.#startNext();
   }
 

@@ -71,6 +71,11 @@ function newPeriod(sinceMs: number, calls: number): Period {
   return { sinceMs, calls, served: 0, peak: 0, hasTimeouts: false, queueShare: QUEUE_SHARE };
 }
 
+/** The limit of an internal call must not size the window of the program's calls. */
+function timeoutOf({ kind, timeoutMs }: CallDeadline): number {
+  return kind === 'internal' ? USUAL_TIMEOUT_MS : timeoutMs;
+}
+
 const UNKNOWN: Rate = { perMs: Infinity, isCapacity: false };
 
 export class CallWindow {
@@ -163,9 +168,9 @@ export class CallWindow {
     if (this.#period === undefined && load < min) return;
     if (load === 0) return this.#rest();
     const nowMs = this.#environment.now();
-    const { deadlineMs, timeoutMs = USUAL_TIMEOUT_MS } = deadline;
-    // The deadline of an internal call does not show when it began.
-    const beganAtMs = sentAtMs ?? deadlineMs - (deadline.timeoutMs ?? NaN);
+    const { deadlineMs, kind } = deadline;
+    // An internal call is timed only if it has waited for its turn.
+    const beganAtMs = sentAtMs ?? (kind === 'internal' ? NaN : deadlineMs - deadline.timeoutMs);
     const isLate = this.#aborts.note(deadline, nowMs, true) || nowMs >= deadlineMs;
     const isTimed = !isLate && beganAtMs <= nowMs;
     const tookMs = isTimed ? nowMs - beganAtMs : 0;
@@ -180,7 +185,7 @@ export class CallWindow {
     const perMs = period.served / (nowMs - period.sinceMs);
     if (this.#isNodeSlow(period, tookMs)) this.#unqueuedMs = tookMs;
     const rate = { perMs, isCapacity: period.peak >= this.size };
-    this.#adjustTo(rate, timeoutMs - this.#aborts.earlyMs(deadline), deadline.addedMs);
+    this.#adjustTo(rate, timeoutOf(deadline) - this.#aborts.earlyMs(deadline), deadline.addedMs);
     this.#period = newPeriod(nowMs, load);
   }
 
@@ -189,7 +194,7 @@ export class CallWindow {
    * the response. A flood makes its own process busy, and must not get a longer queue that way.
    */
   mayWait(load: number, deadline: CallDeadline): boolean {
-    const { addedMs = 0 } = deadline;
+    const { addedMs } = deadline;
     const nowMs = this.#environment.now();
     const timeoutMs = Math.min(this.endOf(deadline), deadline.deadlineMs - addedMs) - nowMs;
     const waitMs = (load - this.size) / this.#capacityPerMs;
@@ -233,9 +238,9 @@ export class CallWindow {
     // No call takes its place, since the node may still have to apply it.
     this.#size = Math.max(min, Math.min(this.size - 1, load));
     period.hasTimeouts = true;
-    const { deadlineMs, timeoutMs = USUAL_TIMEOUT_MS } = deadline;
+    const timeoutMs = timeoutOf(deadline);
     const earlyMs = this.#aborts.earlyMs(deadline);
-    const wasCancelled = earlyMs === 0 && nowMs < deadlineMs;
+    const wasCancelled = earlyMs === 0 && nowMs < deadline.deadlineMs;
     if (wasCancelled) return;
     const isShortFlood = period.peak + 1 >= max && timeoutMs - earlyMs < SHORT_TIMEOUT_MS;
     if (isShortFlood) this.#shedBelow(timeoutMs - earlyMs);

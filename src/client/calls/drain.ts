@@ -11,7 +11,7 @@ export interface Begun {
   readonly tracksCalls: boolean;
 }
 
-/** A call of `withLock` whose function has not begun. */
+/** A call of `lock` or `withLock` that does not have its lock yet. */
 export interface WaitingCall {
   readonly calledAtMs: number;
 }

@@ -1,11 +1,12 @@
 /** One write, from its call to its result. */
 import { awaitsMember, HoldfastError, type ErrorFields } from '../../base/index.ts';
-import type { RegistryCommand, SentCommand } from '../../registry/schema/index.ts';
-import { copyOf } from '../link/errors.ts';
+import { lengthHint, type RegistryCommand, type SentCommand } from '../../registry/schema/index.ts';
+import { copyOf, isShed } from '../link/errors.ts';
 import type { CallOutcome, LinkResult } from '../link/link.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { pause } from '../time/waiting.ts';
 import type { ActingSession, ClientSessions } from './acting-session.ts';
+import { shared } from './caller-trace.ts';
 import type { Outage } from './rejections.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { isEssential } from './essential-writes.ts';
@@ -40,7 +41,7 @@ export interface Prepared extends SentCommand, Numbered {
 export interface Proposal<T> {
   command: RegistryCommand;
   readonly session: ActingSession;
-  deadline: CallDeadline;
+  readonly deadline: CallDeadline;
   /** Whether the command is idempotent, even without a sequence number. */
   readonly repeatable: boolean;
   readonly read: (applied: Applied) => T;
@@ -59,7 +60,6 @@ export type InDoubtHandler = (prepared: Prepared) => void;
 interface ProposalHost {
   readonly outage: Outage;
   readonly environment: ClientEnvironment;
-  readonly settings: { readonly requestTimeoutMs: number };
   readonly sessions: ClientSessions;
   encode(
     command: RegistryCommand,
@@ -78,12 +78,13 @@ interface ProposalHost {
 
 export class ProposalCall<T> implements CallOutcome, QueuedWrite {
   readonly isEssential: boolean;
+  readonly deadline: CallDeadline;
   readonly #calls: ProposalHost;
   readonly #queue: WriteQueue;
   readonly #proposal: Proposal<T>;
   readonly #resolve: (value: T | Promise<T>) => void;
   readonly #reject: (error: unknown) => void;
-  readonly #place: Place = new Place(this);
+  readonly #place: Place;
   #session: ActingSession;
   #mayMove: boolean;
   /** The last attempt, until its sequence number is released. */
@@ -99,6 +100,8 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
     reject: (error: unknown) => void,
   ) {
     this.isEssential = isEssential(proposal.command, proposal.session);
+    this.deadline = proposal.deadline;
+    this.#place = new Place(this, lengthHint(proposal.command));
     this.#calls = calls;
     this.#queue = queue;
     this.#proposal = proposal;
@@ -113,10 +116,6 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
     this.#queue.release(this.#place);
   }
 
-  get deadline(): CallDeadline {
-    return this.#proposal.deadline;
-  }
-
   get machine(): string | undefined {
     const { command } = this.#proposal;
     return command.type === 'machine' ? command.machine : undefined;
@@ -129,14 +128,6 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
 
   get bytes(): number {
     return this.#prepared?.bytes.length ?? 0;
-  }
-
-  renew(): boolean {
-    const { environment, settings } = this.#calls;
-    const { timeoutMs = settings.requestTimeoutMs, maxTimeoutMs } = this.deadline;
-    if (timeoutMs !== settings.requestTimeoutMs && maxTimeoutMs === undefined) return false;
-    this.#proposal.deadline = { ...this.deadline, deadlineMs: environment.now() + timeoutMs };
-    return true;
   }
 
   supersedes({ session, sequence }: Numbered): boolean {
@@ -163,9 +154,8 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
   }
 
   send(): void {
-    const { deadline, repeatable } = this.#proposal;
     try {
-      this.#calls.beginSending(this.#prepared!, deadline, repeatable, this);
+      this.#calls.beginSending(this.#prepared!, this.deadline, this.#proposal.repeatable, this);
     } catch (error) {
       this.giveUp(error);
     }
@@ -222,7 +212,8 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
 
   failed(reason: unknown): void {
     if (reason instanceof HoldfastError && this.ordered !== undefined) {
-      const waitMs = reason.fields?.retryAfterMs;
+      // A release is shed only behind another write, and waits for that one alone.
+      const waitMs = this.isEssential && isShed(reason) ? 0 : reason.fields?.retryAfterMs;
       const isInTheWay = awaitsMember(reason.fields) && !this.#mayAwaitMember();
       if (waitMs !== undefined && this.#canWait(waitMs) && !isInTheWay) {
         this.#isInDoubt ||= reason.outcome === 'unknown';
@@ -244,7 +235,7 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
    */
   #mayAwaitMember(): boolean {
     const { command, deadline } = this.#proposal;
-    const keptMs = command.type === 'txn' ? (deadline.timeoutMs ?? 0) / 2 : 0;
+    const keptMs = command.type === 'txn' ? deadline.timeoutMs / 2 : 0;
     return this.#canWait(keptMs) && !this.#queue.delaysOthers(this.#place);
   }
 
@@ -277,7 +268,8 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
     const isInDoubt = isOurs && (this.#isInDoubt || reason.outcome === 'unknown');
     if (isInDoubt && onInDoubt !== undefined) onInDoubt(this.#prepared!);
     else this.#releaseNumber();
-    this.#reject(error);
+    // All writes of a batch that the leader has rejected get one error.
+    this.#reject(error instanceof HoldfastError && isShed(error) ? shared(error) : error);
     this.#calls.outage.note(error);
     // Keep only the number: the queue may keep it for long, and the command may be large.
     const abandoned =

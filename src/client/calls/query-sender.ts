@@ -2,7 +2,7 @@
 import type { Consistency } from '../../base/index.ts';
 import { encodeQuery, type RegistryQuery } from '../../registry/schema/index.ts';
 import type { CallOutcome, Link } from '../link/link.ts';
-import { timeoutUntil, type CallDeadline } from '../time/call-deadline.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { CallGate } from './call-gate.ts';
 import { REQUEST_WINDOW } from './call-window.ts';
@@ -43,11 +43,11 @@ export class QuerySender {
     const calls = this.#calls;
     const responded = new Promise<T>((resolve, reject) => {
       const request = { type: 'query', consistency, query: encodeQuery(query) } as const;
-      const { signal } = deadline;
+      let sentAtMs: number | undefined;
       const outcome: CallOutcome = {
         onResponse: ({ response }) => {
           if (consistency !== 'local') calls.outage.end();
-          gate.leave(deadline);
+          gate.leave(deadline, sentAtMs);
           try {
             if (response.type !== 'ok') throw unexpectedResult(response.type);
             resolve(read(calls.read(response.payload)));
@@ -57,17 +57,15 @@ export class QuerySender {
         },
         failed: (error) => {
           calls.outage.note(error);
-          gate.leave(deadline);
+          gate.leave(deadline, sentAtMs);
           reject(error);
         },
       };
-      const send = (admitted: CallDeadline): void => {
-        deadline = admitted;
-        const timeoutMs = timeoutUntil(deadline, calls.environment);
-        const call = { request, repeatable: true, minRevision, timeoutMs, deadline, signal };
-        calls.link.begin(call, outcome);
+      const send = (admittedAtMs?: number): void => {
+        sentAtMs = admittedAtMs;
+        calls.link.begin({ request, repeatable: true, minRevision, deadline }, outcome);
       };
-      if (gate.tryEnter()) send(deadline);
+      if (gate.tryEnter()) send();
       else gate.wait(deadline).then(send, reject);
     });
     return withCaller(responded);

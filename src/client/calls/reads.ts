@@ -56,7 +56,8 @@ export function listQuery(options: ListOptions): RangeQuery {
     keysOnly: options.keysOnly === true,
     revision: wholeNumber(options.revision ?? 0, 'revision') as Revision,
   };
-  const select = { ...filters(options), countOnly: false, sortBy, descending };
+  const target = sortBy === 'value' ? 'number' : sortBy;
+  const select = { ...filters(options), countOnly: false, sortBy: target, descending } as const;
   return selects(select) ? { ...plain, select } : plain;
 }
 
@@ -94,7 +95,7 @@ function selects(select: RangeSelection): boolean {
 
 type Ask = (query: RangeQuery) => Promise<QueryResult>;
 
-interface Page {
+export interface Page {
   readonly views: readonly KeyView[];
   readonly revision: Revision;
   /** Cluster time of the first response, in ms. */
@@ -119,6 +120,28 @@ export async function readPage(query: RangeQuery, ask: Ask): Promise<Page> {
     for (const view of result.views) views.push(view);
   }
   return { views, revision, time, more: result.more };
+}
+
+/**
+ * Yields the pages of a query in key order or its reverse, as of one revision, until they have
+ * `query.limit` entries or the range ends. Any other order has only one page.
+ */
+export async function* pagesOf(query: RangeQuery, ask: Ask): AsyncGenerator<Page, void, undefined> {
+  for (let rest: RangeQuery | undefined = query; rest !== undefined;) {
+    const page: Page = await readPage(rest, ask);
+    yield page;
+    rest = queryAfter(rest, page);
+  }
+}
+
+function queryAfter(query: RangeQuery, { views, revision, more }: Page): RangeQuery | undefined {
+  const { sortBy = 'key', descending = false } = query.select ?? {};
+  const last = views.at(-1)?.record?.key;
+  if (!more || last === undefined || views.length === query.limit || sortBy !== 'key') {
+    return undefined;
+  }
+  const limit = query.limit === 0 ? 0 : query.limit - views.length;
+  return { ...query, ...(descending ? { end: last } : { start: `${last}\0` }), revision, limit };
 }
 
 /** Counts all keys of a range as of one revision, with several queries if necessary. */
@@ -155,18 +178,11 @@ export async function* recordPages(
   revision = 0 as Revision,
 ): AsyncGenerator<RecordPage, void, undefined> {
   const consistency = consistencyOf(options);
-  const fixed = { type: 'range', end, limit: 0, keysOnly: false } as const;
-  let from = start;
-  for (;;) {
-    const page = await readPage({ ...fixed, start: from, revision }, (query) =>
-      calls.query(query, consistency, calls.deadline(options)),
-    );
-    ({ revision } = page);
+  const all = { type: 'range', start, end, limit: 0, keysOnly: false, revision } as const;
+  const ask: Ask = (query) => calls.query(query, consistency, calls.deadline(options));
+  for await (const page of pagesOf(all, ask)) {
     const records = page.views.map(({ record }) => record).filter((one) => one !== undefined);
-    yield { records, revision };
-    const last = records.at(-1);
-    if (!page.more || last === undefined) return;
-    from = `${last.key}\0`;
+    yield { records, revision: page.revision };
   }
 }
 

@@ -13,12 +13,14 @@ import {
   decodeResult,
   encodeCommand,
   isBatchable,
+  lengthHint,
   splitOpened,
   type RegistryCommand,
   type RegistryQuery,
   type SessionId,
 } from '../../registry/schema/index.ts';
 import type { DirectReads } from '../../protocol/index.ts';
+import { noteCall } from './call-notice.ts';
 import { withCaller } from './caller-trace.ts';
 import { isEssential, WORKER_SESSIONS } from './essential-writes.ts';
 import { readResponse } from '../link/errors.ts';
@@ -36,7 +38,7 @@ import type { SessionRef } from '../api/sessions.ts';
 import type { ActingSession, ClientSessions, FirstOutcome } from './acting-session.ts';
 import { Outage } from './rejections.ts';
 import { type Applied, resultOf, type QueryResult, unexpectedResult } from './results.ts';
-import { deadlineIn, timeoutUntil, type CallDeadline } from '../time/call-deadline.ts';
+import { deadlineIn, type CallDeadline } from '../time/call-deadline.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
 import { isWindowFull, ProposalCall, type InDoubtHandler, type Prepared } from './proposal-call.ts';
 import { QuerySender } from './query-sender.ts';
@@ -104,6 +106,7 @@ export class RegistryCalls {
 
   /** Checks the names of a call's options, and returns the call's deadline. */
   deadline(options: CallOptions | undefined, kind?: KindOfCall): CallDeadline {
+    noteCall();
     return deadlineIn(this, callTimeoutMs(options, kind), options?.signal);
   }
 
@@ -138,11 +141,12 @@ export class RegistryCalls {
       }
       const session = this.sessions.sessionFor(ref, deadline, needsSession);
       const mayMove = ref === undefined;
-      return session instanceof Promise
-        ? this.#writes.reserve(session, (found) =>
-            this.#begin(command, found, deadline, read, mayMove),
-          )
-        : this.#begin(command, session, deadline, read, mayMove);
+      if (!(session instanceof Promise)) {
+        return this.#begin(command, session, deadline, read, mayMove);
+      }
+      const begin = (found: ActingSession): Promise<T> =>
+        this.#begin(command, found, deadline, read, mayMove);
+      return this.#writes.reserve(session, begin, lengthHint(command));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -194,6 +198,11 @@ export class RegistryCalls {
   /** Calls `use` once `needed` has resolved. Its writes keep the order of this call. */
   after<V, T>(needed: Promise<V>, use: (value: V) => Promise<T>): Promise<T> {
     return this.#writes.reserve(needed, use);
+  }
+
+  /** Lets later writes wait, within their own timeouts, until a watch has started or failed. */
+  holdWritesFor(started: Promise<unknown>): void {
+    this.after(started, () => started).catch(() => undefined);
   }
 
   /**
@@ -337,9 +346,7 @@ export class RegistryCalls {
       joins: prepared.sequence > 0 && isBatchable(prepared.command),
       isOrdered,
       isEssential: isEssential(prepared.command, prepared.session),
-      timeoutMs: timeoutUntil(deadline, this.environment),
       deadline,
-      signal: deadline.signal,
     };
   }
 

@@ -13,20 +13,28 @@ import {
   withoutStarts,
 } from './drain.ts';
 import type { Begun, Drain, WaitingCall } from './drain.ts';
+import { TransientMap } from './transient-map.ts';
 
-/** A function of `withLock` or `lead`, an `onError`, or a handler that has lost its job. */
+/**
+ * A function of `withLock` or `lead`, the code between `lock` and `unlock`, an `onError`, or a
+ * handler that has lost its job.
+ */
 export interface RunningFunction {
   /** The subject of a sentence in the log. */
   readonly description: string;
   readonly fields: LogFields;
   /** The session of the lock that it holds. */
   readonly session?: number;
+  /** Whether a program may keep it for life. A drain then awaits it only if it is recent. */
+  readonly mayBeKept?: boolean;
+  /** Whether each call of `withLock` in it is known to be nested. */
+  readonly tracksCalls?: boolean;
 }
 
 export class RunningFunctions {
   readonly #environment: ClientEnvironment;
-  readonly #running = new Map<RunningFunction, Begun>();
-  readonly #waiting = new Set<WaitingCall>();
+  readonly #running = new TransientMap<RunningFunction, Begun>();
+  readonly #waiting = new TransientMap<WaitingCall, WaitingCall>();
   /** Each wait has a listener, which is called when a function or a waiting call ends. */
   readonly #listeners = new Set<() => void>();
   readonly #stopping = sharedController();
@@ -37,7 +45,8 @@ export class RunningFunctions {
     this.#environment = environment;
   }
 
-  add(running: RunningFunction, tracksCalls = false): void {
+  add(running: RunningFunction): void {
+    const { tracksCalls = false } = running;
     const begun = { begunAtMs: this.#environment.now(), tracksCalls };
     this.#running.set(running, begun);
     this.#drain &&= withFunction(this.#drain, begun);
@@ -62,7 +71,7 @@ export class RunningFunctions {
 
   beginWait(): WaitingCall {
     const call = { calledAtMs: this.#environment.now() };
-    this.#waiting.add(call);
+    this.#waiting.set(call, call);
     return call;
   }
 
@@ -74,7 +83,7 @@ export class RunningFunctions {
   /** Whether the function of a call that is not known to be nested may begin. */
   admits(call: WaitingCall): boolean {
     if (this.#drain === undefined) return true;
-    return admits(this.#drain, call, this.#running.values(), this.#environment.now());
+    return admits(this.#drain, call, this.#running, this.#environment.now());
   }
 
   /** Aborts when a drain or a close begins. It ends the functions that never end by themselves. */
@@ -88,7 +97,12 @@ export class RunningFunctions {
 
   /** Makes a close wait `forMs` for all functions, and up to `atMostMs` for those that are late. */
   drain(forMs: number, atMostMs: number): void {
-    this.#drain = drainFrom(this.#environment.now(), forMs, atMostMs);
+    const nowMs = this.#environment.now();
+    for (const running of Array.from(this.#running.keys())) {
+      const isOld = this.#running.get(running)!.begunAtMs < nowMs - forMs;
+      if (running.mayBeKept === true && isOld) this.delete(running);
+    }
+    this.#drain = drainFrom(nowMs, forMs, atMostMs);
     this.stop();
   }
 

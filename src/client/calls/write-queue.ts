@@ -3,12 +3,13 @@ import { HoldfastError } from '../../base/index.ts';
 import { onAbort } from '../../system/index.ts';
 import { CallWindow, REQUEST_WINDOW } from './call-window.ts';
 import { copyOf } from '../link/errors.ts';
-import { extend, type CallDeadline } from '../time/call-deadline.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
 import { Deadlines, type Expiring } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { abortError } from '../time/waiting.ts';
 import type { ActingSession } from './acting-session.ts';
 import { Rejections, type Outage } from './rejections.ts';
+import { fillsMemory, rejectionForMemory } from './waiting-memory.ts';
 
 /** Identifies a numbered write. */
 export interface Numbered {
@@ -32,18 +33,20 @@ export interface QueuedWrite {
   /** Encodes the next attempt. Returns false if the write has failed, or no number is free. */
   prepare(after: Numbered | undefined): boolean;
   send(): void;
-  /** Begins the write's time again, if it has the default timeout. Returns whether it did. */
-  renew(): boolean;
   /** Ends a write that is not in flight. */
   giveUp(error: unknown): void;
 }
 
+/** With more time, a write can wait behind the longest queue that a leader keeps. */
+const LITTLE_MS = 1_500;
 const NONE: readonly Numbered[] = [];
 const SEE_OUTCOME = ": it was not applied, unless this error's `outcome` is 'unknown'";
 
 /** A position in the queue. One without a write is reserved for a later call. */
 export class Place {
   readonly write: QueuedWrite | undefined;
+  /** About how long the keys and values of its write are. */
+  readonly valueBytes: number;
   previous: Place = this;
   next: Place = this;
   /** A `held` write cannot be sent yet. A `ready` one waits only for its turn. */
@@ -63,8 +66,9 @@ export class Place {
   /** Set while a `ready` write waits for its turn. */
   wait: Wait | undefined = undefined;
 
-  constructor(write?: QueuedWrite) {
+  constructor(write?: QueuedWrite, valueBytes = 0) {
     this.write = write;
+    this.valueBytes = valueBytes;
   }
 }
 
@@ -107,6 +111,7 @@ export class WriteQueue {
   readonly #window: CallWindow;
   readonly #rejections: Rejections;
   #length = 0;
+  #valueBytes = 0;
   #successes = 0;
   /** Closes the ring of places: `next` is the first one, and `previous` the last. */
   readonly #end = new Place();
@@ -135,10 +140,14 @@ export class WriteQueue {
     this.#rejections = new Rejections(environment, () => outage.rejection('timeout', 'write'));
   }
 
-  /** Whether a new write would wait behind a backlog that has lasted, or has failed calls. */
+  /** Whether a new write would wait behind a backlog that has lasted, failed calls, or is huge. */
   get isOverloaded(): boolean {
-    const isFull = this.#length >= this.#window.size;
-    return isFull && this.#window.isSelective && this.#entrance === this.#end;
+    if (this.#entrance !== this.#end) return false;
+    return (this.#length >= this.#window.size && this.#window.isSelective) || this.#fillsMemory;
+  }
+
+  get #fillsMemory(): boolean {
+    return fillsMemory(this.#length, this.#valueBytes);
   }
 
   /** The time that a new write needs during an overload; 0 while the rate is unknown. */
@@ -158,6 +167,8 @@ export class WriteQueue {
 
   /** Rejects a new write if it could not finish in its time. */
   rejection(deadline: CallDeadline): Promise<never> | undefined {
+    if (this.#fillsMemory) return rejectionForMemory(this.#environment);
+    if (this.#length < this.#window.size) return undefined;
     return this.#window.mayWait(this.#length, deadline) ? undefined : this.#rejections.later();
   }
 
@@ -188,6 +199,7 @@ export class WriteQueue {
   enter(place: Place): void {
     const next = this.#entrance;
     if (this.#length++ === 0) this.#window.resume();
+    this.#valueBytes += place.valueBytes;
     place.next = next;
     place.previous = next.previous;
     next.previous.next = place;
@@ -201,8 +213,8 @@ export class WriteQueue {
    * Calls `use` once `needed` has resolved. The writes that it makes before it returns are ordered
    * as if they were made now.
    */
-  async reserve<T, R>(needed: Promise<T>, use: (value: T) => Promise<R>): Promise<R> {
-    const reserved = new Place();
+  async reserve<T, R>(needed: Promise<T>, use: (value: T) => Promise<R>, bytes = 0): Promise<R> {
+    const reserved = new Place(undefined, bytes);
     this.enter(reserved);
     let result: Promise<R>;
     try {
@@ -241,8 +253,9 @@ export class WriteQueue {
     const { previous, next } = place;
     this.#stopWaiting(place);
     this.#length--;
-    if (place.state === 'sent')
-      this.#window.ended(this.#length, place.write!.deadline, place.sentAtMs);
+    this.#valueBytes -= place.valueBytes;
+    const wasSent = place.state === 'sent';
+    if (wasSent) this.#window.ended(this.#length, place.write!.deadline, place.sentAtMs);
     else this.#window.dropped(this.#length, place.write?.deadline);
     if (hasSucceeded) this.#successes++;
     place.state = 'left';
@@ -260,7 +273,9 @@ export class WriteQueue {
       next.abandoned = lastOfEachSession([...open, ...next.abandoned]);
       if (next.round === this.#round) this.#newRound();
     }
-    this.#maxInFlight = this.#end.next === this.#end ? Infinity : this.#maxInFlight + 1;
+    // A flood drops thousands of writes without a response, which show no capacity.
+    if (this.isEmpty) this.#maxInFlight = Infinity;
+    else if (wasSent && inDoubt === undefined) this.#maxInFlight++;
     this.advance();
   }
 
@@ -291,7 +306,7 @@ export class WriteQueue {
 
   #trySend(place: Place, write: QueuedWrite): void {
     const hasWaited = place.wait !== undefined || place.wasHeld;
-    if (place.wait?.sinceMs !== undefined && write.isEssential) write.renew();
+    if (place.wait?.sinceMs !== undefined && write.isEssential) write.deadline.restart();
     if (hasWaited && this.#isLate(place, write.deadline)) return this.#timeOut(place);
     if (place.abandoned.length > 0 && this.#undecided(place).length > 0) {
       // A tombstone would make the registry reject the earlier writes of its session.
@@ -312,13 +327,29 @@ export class WriteQueue {
   }
 
   #isLate({ wait, write }: Place, deadline: CallDeadline): boolean {
-    if (wait?.sinceMs === undefined || write!.isEssential)
-      return !extend(deadline, this.#environment);
-    return !this.#window.mayStart(this.#inFlight, wait.sinceMs, this.#window.endOf(deadline));
+    // While writes keep coming back, as from an overloaded leader, all of them wait for their turn.
+    const isSlowed = this.#maxInFlight < Infinity;
+    const sinceMs =
+      wait?.sinceMs ?? (isSlowed ? deadline.deadlineMs - deadline.timeoutMs : undefined);
+    if (sinceMs === undefined || write!.isEssential) return !deadline.hasTimeLeft();
+    if (isSlowed && this.#isOutdated(deadline)) return true;
+    return !this.#window.mayStart(this.#inFlight, sinceMs, this.#window.endOf(deadline));
+  }
+
+  /**
+   * Whether a write has little time left, and the newest has twice as much. An overloaded leader
+   * rejects the former, so a client that always sent its oldest would starve.
+   */
+  #isOutdated(deadline: CallDeadline): boolean {
+    const newest = this.#end.previous.write?.deadline;
+    const leftMs = deadline.leftMs();
+    if (leftMs >= LITTLE_MS || newest?.timeoutMs !== deadline.timeoutMs) return false;
+    return newest.leftMs() > 2 * leftMs;
   }
 
   #timeOut(place: Place): void {
-    const isShed = place.wait?.sinceMs !== undefined;
+    const isSlowed = this.#maxInFlight < Infinity && !place.wasHeld;
+    const isShed = isSlowed || place.wait?.sinceMs !== undefined;
     place.write!.giveUp(isShed ? this.#rejections.error() : notSentInTime(place));
   }
 
@@ -389,7 +420,7 @@ export class WriteQueue {
     // A release keeps its place for as long as the writes before it are being served.
     const stays = write.isEssential && this.#successes > successes;
     const goesOn =
-      sinceMs === undefined ? extend(write.deadline, this.#environment) : stays && write.renew();
+      sinceMs === undefined ? write.deadline.hasTimeLeft() : stays && write.deadline.restart();
     if (!goesOn) return this.#timeOut(place);
     this.#stopWaiting(place);
     this.#limitWait(place);
@@ -421,7 +452,7 @@ function lastOfEachSession(writes: readonly Numbered[]): readonly Numbered[] {
 
 /** A write that came back to the queue may have been applied by an earlier attempt. */
 function notSentInTime({ wasHeld }: Place): HoldfastError {
-  const why = 'it waited for earlier writes of this client or of its session';
+  const why = 'it waited for earlier writes of this client or of its session, or for a new watch';
   const text = wasHeld
     ? `the write timed out while ${why}${SEE_OUTCOME}`
     : `the write timed out before it was sent: ${why}. It is safe to retry`;

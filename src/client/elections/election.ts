@@ -8,7 +8,7 @@ import type { Hold } from '../locks/hold.ts';
 import type { LockCalls } from '../locks/lock-calls.ts';
 import { commitThrough } from '../transactions/commit.ts';
 import { transaction } from '../transactions/transaction.ts';
-import { invalidOptions, lockRequest } from '../locks/lock-values.ts';
+import { invalidOptions, lockRequest, waitOf } from '../locks/lock-values.ts';
 import { encodeKey, encodeValue } from '../values/records.ts';
 import { op } from '../transactions/operations.ts';
 import type { CallOptions, Key, Value } from '../api/common.ts';
@@ -56,12 +56,15 @@ export class RegistryElection implements Election {
     knownOptions('campaign', options);
     // Encode first: an invalid value fails before the wait, and the caller may reuse its buffers.
     const proclaimed = encodeValue(value);
-    const request = { ...lockRequest(options), isCandidate: true };
+    // A candidate waits for as long as another leads, whatever the `timeout` of its requests.
+    const candidacy = { waitMs: waitOf(options), deadline: undefined, isSilent: true };
+    const request = { ...lockRequest(this.#calls, options), ...candidacy };
     const label = `election ${typeof this.#name === 'string' ? this.#name : 'of bytes'}`;
     const key = encodeKey(this.#name, 'name');
     const hold = await this.#lockCalls.hold(key, 'acquire', request, label);
     const leadership = new LeadershipHandle(this.#registry, this.#lockCalls, this.#name, hold);
     try {
+      await this.#checkKey(timeoutOf(options));
       await leadership.proclaim(proclaimed, timeoutOf(options));
       return leadership;
     } catch (error) {
@@ -69,6 +72,15 @@ export class RegistryElection implements Election {
       await this.#lockCalls.cleanUp(hold.dispose());
       throw error;
     }
+  }
+
+  /** A leader's key ends with its session. Nobody else can write the key once the lock is held. */
+  async #checkKey(options: CallOptions): Promise<void> {
+    const record = await this.#registry.get(this.#name, options);
+    if (record === undefined || record.session !== undefined) return;
+    const text = `'${record.key}' is an ordinary key, which a leader would overwrite and delete`;
+    const remedy = 'give the election another name, or delete that key';
+    throw new HoldfastError('invalid-argument', `${text}: ${remedy}`);
   }
 
   async leader(options: ReadOptions = {}): Promise<ElectionLeader | undefined> {
@@ -141,14 +153,16 @@ class LeadershipHandle implements Leadership {
     this.#throwIfOver(succeeded ? 'unknown' : 'not-applied');
   }
 
+  /** After a failure it goes on in the background: a session may hold the lock for very long. */
   resign(options: CallOptions = {}): Promise<void> {
+    const resign = (given: CallOptions = {}): Promise<void> =>
+      this.#resigning.run(() => this.#resign(given));
     const failed = (error: unknown): never => {
-      this.#lock.report('failed');
+      const { entry, token } = this.#lock;
+      void entry.home.locks.cleanup.untilRemoved(entry.place(token), resign);
       throw error;
     };
-    return (
-      invalidOptions(options) ?? this.#resigning.run(() => this.#resign(options).catch(failed))
-    );
+    return invalidOptions(options) ?? resign(options).catch(failed);
   }
 
   /** Ends the leadership in this process, regardless of its state on the cluster. */
@@ -159,15 +173,8 @@ class LeadershipHandle implements Leadership {
     );
   }
 
-  /**
-   * Resigns. If the cluster cannot be reached, retries in the background: a session that the user
-   * passed would otherwise hold the lock for as long as it lives.
-   */
   async [Symbol.asyncDispose](): Promise<void> {
-    const resign = (): Promise<void> => this.resign();
-    const { entry, token } = this.#lock;
-    const { cleanup } = entry.home.locks;
-    const resigning = resign().catch(() => void cleanup.untilRemoved(entry.place(token), resign));
+    const resigning = this.resign().catch(() => undefined);
     if (!this.#isLost) await resigning;
   }
 

@@ -39,18 +39,12 @@ interface Candidate {
 export class Candidates {
   readonly #calls: RegistryCalls;
   /** In a service: aborts at its `start`, and the latest candidate of each election. */
-  #service: { started: AbortController; latest: Map<string, AbortController> } | undefined;
+  readonly #service: { started: AbortController; latest: Map<string, AbortController> } | undefined;
 
-  constructor(calls: RegistryCalls) {
+  /** @param isService see `ClientProcess` */
+  constructor(calls: RegistryCalls, isService: boolean) {
     this.#calls = calls;
-  }
-
-  /**
-   * Treats candidates as a service treats jobs: they wait for `resume`, so that a script or a build
-   * never leads, and one that a reloaded module declares again replaces the earlier one.
-   */
-  pause(): void {
-    this.#service = { started: sharedController(), latest: new Map() };
+    this.#service = isService ? { started: sharedController(), latest: new Map() } : undefined;
   }
 
   resume(): void {

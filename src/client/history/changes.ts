@@ -48,8 +48,7 @@ export async function changes(calls: RegistryCalls, options: ChangesOptions): Pr
     const page = new ChangeReader(result.clock, result.sessions);
     for (const one of result.revisions) revisions.push(page.revision(one));
     ({ next: before, revision, knownAfter } = result);
-    // Keep reading after an empty page: a node may scan many revisions without finding a match.
-  } while (before !== 0 && revisions.length < Math.max(limit, 1));
+  } while (before !== 0 && revisions.length < (limit || Infinity));
   // For `limit: 0` one revision was read, with which the next page begins.
   if (options.limit === 0 && revisions.length > 0)
     before = (revisions.pop()!.revision + 1) as Revision;
@@ -117,7 +116,7 @@ class ChangeReader {
     return {
       revision,
       date: new Date(dateOf(this.#clock, time)),
-      time,
+      clusterTime: time,
       node: textOf(node),
       session: this.#session(session),
       changes: all.map((change) => this.#change(change)),

@@ -5,7 +5,7 @@ import type { StandardSchema, Validation } from '../../base/standard-schema.ts';
 import { JOB_LIMITS, type StoredJob } from '../../registry/schema/index.ts';
 import type { FoundJob } from '../api/jobs.ts';
 import { nextRun } from '../schedules/schedules.ts';
-import { jsonText } from '../values/json-text.ts';
+import { isAboutInstance, jsonText } from '../values/json-text.ts';
 
 export type DataSchema = StandardSchema<unknown, unknown> | undefined;
 type Maybe<T> = T | Promise<Awaited<T>>;
@@ -90,8 +90,17 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null;
 }
 
+/** Returns the JSON of what a handler has returned. Throws the reason if it cannot be kept. */
+export function resultText(result: unknown): string {
+  if (result === undefined) return '';
+  const text = JSON.stringify(result, rejectCollections) ?? jsonText(result);
+  if (text.length <= JOB_LIMITS.resultChars) return text;
+  const rule = `the limit is ${JOB_LIMITS.resultChars}. Store it elsewhere, and return a reference`;
+  throw new RangeError(`it has ${text.length} characters as JSON: ${rule}`);
+}
+
 /** Returns undefined for a value that has no JSON. */
-export function quietText(value: unknown): string | undefined {
+function quietText(value: unknown): string | undefined {
   try {
     return value === undefined ? '' : JSON.stringify(value, rejectCollections);
   } catch {
@@ -115,9 +124,8 @@ function textOf(queue: string, value: unknown, hasSchema: boolean): string {
     if (ArrayBuffer.isView(value)) throw new TypeError('it is binary data: use base64 text');
     return jsonText(value);
   } catch (cause) {
-    const why = messageOf(cause);
-    const hint = why.endsWith('convert it') ? SCHEMA_HINT : '';
-    const text = `the data of a job of ${queue} is not JSON: ${why}${hint}`;
+    const hint = isAboutInstance(cause) ? SCHEMA_HINT : '';
+    const text = `the data of a job of ${queue} is not JSON: ${messageOf(cause)}${hint}`;
     throw new HoldfastError('invalid-value', text, { cause });
   }
 }

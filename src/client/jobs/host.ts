@@ -18,7 +18,24 @@ const BELOW_LEVEL: ReadonlySet<string> = new Set(['no-such-machine', 'invalid-co
 
 export type WorkerSession = Pick<Session, 'id' | 'signal' | 'close'>;
 
+/** What a client knows of the process around it. The members may change until its first call. */
+export interface ClientProcess {
+  /**
+   * In a service, handlers and candidates wait for its start, so that a script or a build runs
+   * none. One that a reloaded module declares again replaces the earlier one.
+   */
+  readonly isService: boolean;
+  /** The node that this process runs for good; '' if none. */
+  nodeId(): string;
+  /** Whether the cluster saves backups, which outlast its nodes. */
+  hasBackups(): boolean;
+  /** Whether the nodes keep their data in memory, as far as this process's own shows. */
+  isEphemeral(): boolean;
+}
+
 export interface JobsHost {
+  /** Absent in a plain client. */
+  readonly process?: ClientProcess | undefined;
   readonly environment: ClientEnvironment;
   /** Absent where no process shuts down. */
   readonly functions?: RunningFunctions;
@@ -40,12 +57,13 @@ export interface JobsHost {
   isInMemory(): Promise<boolean>;
 }
 
-export function hostOf(calls: RegistryCalls): JobsHost {
+export function hostOf(calls: RegistryCalls, process: ClientProcess | undefined): JobsHost {
   const { environment, settings, link, functions } = calls;
   const machine = (name: string): RawMachine => machineCalls(calls, { name, callsOver: (m) => m });
   const program = programNamed(settings.name, environment);
   const { requestTimeoutMs } = settings;
   return {
+    process,
     environment,
     functions,
     requestTimeoutMs,
@@ -61,7 +79,7 @@ export function hostOf(calls: RegistryCalls): JobsHost {
     },
     level: () => link.level ?? 0,
     async isInMemory() {
-      const call = { repeatable: true, timeoutMs: requestTimeoutMs, signal: undefined };
+      const call = { repeatable: true, deadline: calls.deadline(undefined) };
       return statusIn(await link.call({ ...call, request: { type: 'status' } })).store === 'memory';
     },
   };

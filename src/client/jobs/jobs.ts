@@ -31,18 +31,11 @@ const LIST_NAMES = optionNames<ListJobsOptions>({
   consistency: true,
 });
 const STATES: readonly unknown[] = [undefined, 'waiting', 'running', 'dead', 'done'];
-const DEFAULT_LIST_LIMIT = 100;
 
 type StopOptions = Parameters<Jobs['stop']>[0];
 
 export class ClientJobs implements Jobs {
   readonly worker: JobWorker;
-  /** Whether the nodes' disks go away with their processes. */
-  isEphemeral = false;
-  /** Whether the cluster saves backups, which outlast its nodes. */
-  hasBackups = false;
-  /** Whether a second handler for a name replaces the first, as in a reloaded module. */
-  replacesHandlers = false;
   /** Called two frames below the program's call of `cron` or `work`. */
   onDeclared: ((name: string, handler: JobHandler) => void) | undefined;
   readonly #host: JobsHost;
@@ -137,7 +130,7 @@ export class ClientJobs implements Jobs {
   }
 
   #handle(settings: WorkSettings): JobHandler {
-    const queue = this.worker.add(settings, this.replacesHandlers);
+    const queue = this.worker.add(settings, this.#host.process?.isService === true);
     declareQueue(settings.name);
     const stop = async (options?: StopOptions): Promise<void> => {
       const drainMs = drainOf(options);
@@ -164,7 +157,7 @@ export class ClientJobs implements Jobs {
 
   async list(options: ListJobsOptions<JobState | 'done'> = {}): Promise<readonly JobDetails[]> {
     checkKnownOptions('jobs.list', options, LIST_NAMES);
-    const { queue, state, limit = DEFAULT_LIST_LIMIT, after, ...read } = options;
+    const { queue, state, limit = Number.MAX_SAFE_INTEGER, after, ...read } = options;
     if (queue !== undefined) checkName(queue);
     if (!STATES.includes(state))
       throw invalid("state must be 'waiting', 'running', 'dead' or 'done'");
@@ -176,7 +169,10 @@ export class ClientJobs implements Jobs {
         read,
       );
       for (const job of jobs) all.push(foundJob(job));
-      if (!hasMore || all.length >= limit) return all as JobDetails[];
+      if (hasMore && all.length < limit) continue;
+      // A job that has moved to a later state between two pages is in both.
+      const latest = new Map(all.map((job) => [job.id, job]));
+      return all.filter((job) => latest.get(job.id) === job) as JobDetails[];
     }
   }
 
@@ -244,8 +240,9 @@ export class ClientJobs implements Jobs {
       const remedy =
         'To keep them, set `backups` (HOLDFAST_BACKUPS), or give each node a `store` on a ' +
         'lasting disk, like FileLogStore (HOLDFAST_DATA)';
-      if ((isLost || this.isEphemeral) && !this.hasBackups)
-        this.#host.environment.warn?.(`${fact}. ${remedy}`);
+      const { process, environment } = this.#host;
+      if ((isLost || process?.isEphemeral()) && !process?.hasBackups())
+        environment.warn?.(`${fact}. ${remedy}`);
     };
     this.#host.isInMemory().then(warn, () => (this.#hasCheckedStore = false));
   }

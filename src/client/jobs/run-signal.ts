@@ -2,14 +2,19 @@
 import { getEventListeners, setMaxListeners } from 'node:events';
 import { abortDetached, checkOnRead } from '../../system/index.ts';
 
-const symbolsOf = (signal: AbortSignal): number => Object.getOwnPropertySymbols(signal).length;
+/** Returns the internal properties that have a value. */
+function symbolsOf(signal: AbortSignal): symbol[] {
+  const symbols = Object.getOwnPropertySymbols(signal);
+  return symbols.filter((symbol) => Reflect.get(signal, symbol) !== undefined);
+}
 
-/** `AbortSignal.any` adds no listener to its sources, but Node.js marks them with a symbol. */
-function marksSources(): boolean {
-  const { signal } = new AbortController();
-  const before = symbolsOf(signal);
-  AbortSignal.any([signal]);
-  return symbolsOf(signal) > before;
+/** `AbortSignal.any` adds no listener to its sources, but Node.js marks them with symbols. */
+function mayBeCombined(signal: AbortSignal): boolean {
+  const { signal: sample } = new AbortController();
+  const before = symbolsOf(sample);
+  AbortSignal.any([sample]);
+  const marks = symbolsOf(sample).filter((symbol) => !before.includes(symbol));
+  return marks.length === 0 || symbolsOf(signal).some((symbol) => marks.includes(symbol));
 }
 
 export class RunSignal {
@@ -17,7 +22,6 @@ export class RunSignal {
   /** Whether something listened at the abort, or has looked at the signal since. */
   isNoticed = false;
   readonly #controller = new AbortController();
-  readonly #symbols: number;
   #hasAborted = false;
 
   /** @param check may abort the signal, just before it is read */
@@ -25,15 +29,14 @@ export class RunSignal {
     const { signal } = this.#controller;
     setMaxListeners(0, signal);
     this.signal = checkOnRead(signal, check, () => (this.isNoticed ||= this.#hasAborted));
-    this.#symbols = symbolsOf(signal);
   }
 
   abort(reason: unknown): void {
     if (this.#hasAborted) return;
     this.#hasAborted = true;
     try {
-      const mayBeCombined = symbolsOf(this.signal) > this.#symbols || !marksSources();
-      this.isNoticed = mayBeCombined || getEventListeners(this.signal, 'abort').length > 0;
+      const { signal } = this;
+      this.isNoticed = mayBeCombined(signal) || getEventListeners(signal, 'abort').length > 0;
     } catch {
       // The signals of another platform, as in jsdom, may have any listeners.
       this.isNoticed = true;

@@ -8,7 +8,7 @@ import type { FailedRun, JobRun } from '../api/jobs.ts';
 import type { RunningFunction, RunningFunctions } from '../calls/running-functions.ts';
 import { countAttempt } from '../calls/work-metrics.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import { quietText, shownData, withOutput } from './data.ts';
+import { resultText, shownData, withOutput } from './data.ts';
 import type { WorkSettings } from './options.ts';
 import { nextRunPhase, outcomeOf, type RunEvent, type RunPhase } from './run-phase.ts';
 import { RunSignal } from './run-signal.ts';
@@ -251,19 +251,20 @@ export class Run implements RunningFunction {
     const { settings } = this.owner;
     const { id, token } = this.call;
     if (settings.policy.keepDoneMs === undefined) return [id, token, 'done'];
-    const text = quietText(result);
-    const isKept = text !== undefined && text.length <= JOB_LIMITS.resultChars;
-    if (!isKept) {
-      const rule = `JSON of at most ${JOB_LIMITS.resultChars} characters`;
-      this.#warn('result', `job ${id} is done, but only ${rule} is kept as a result`);
+    try {
+      return [id, token, 'done', 0, '', resultText(result)];
+    } catch (cause) {
+      // The work is done, so a failure would only repeat it.
+      const error = errorText(`its result was not kept: ${messageOf(cause)}`);
+      this.#warn('result', `job ${id} is done, but ${error}`);
+      return [id, token, 'done', 0, error, ''];
     }
-    return [id, token, 'done', 0, '', isKept ? text : ''];
   }
 
   #failed(error: unknown, minDelayMs: number): EndedRun {
     const { environment, functions, settings } = this.owner;
     const { id, token, attempt } = this.call;
-    const text = oneLine(reasonOf(error), JOB_LIMITS.textChars).slice(0, JOB_LIMITS.textChars);
+    const text = errorText(reasonOf(error));
     // The first failure has no time yet, and begins the period of `retryFor`.
     const failingMs = (this.#claim[7] ?? -Infinity) + environment.now() - this.#startedAtMs;
     const isUsedUp = attempt >= settings.policy.attempts || failingMs >= settings.retryForMs;
@@ -296,6 +297,10 @@ export class Run implements RunningFunction {
     const { data } = this.#given ?? { data: shownData(this.#claim[4]) };
     return { id, token, attempt, due, traceparent, key, signal, data, isLast };
   }
+}
+
+function errorText(reason: string): string {
+  return oneLine(reason, JOB_LIMITS.textChars).slice(0, JOB_LIMITS.textChars);
 }
 
 /** Returns the first line of an error's stack, and its first frames. */

@@ -6,9 +6,7 @@ type Trace = <T>(context: object, call: () => T | Promise<T>) => T | Promise<T>;
 function tracer(name: string): Trace {
   const channel = tracingChannel(name);
   return <T>(context: object, call: () => T | Promise<T>) => {
-    // Before Node.js 20.13 the property is missing.
-    const hasSubscribers: unknown = Reflect.get(channel, 'hasSubscribers');
-    if (hasSubscribers === false) return call();
+    if (!channel.hasSubscribers) return call();
     return channel.tracePromise(async () => await call(), context);
   };
 }

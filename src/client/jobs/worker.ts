@@ -25,10 +25,8 @@ const FINAL: ReadonlySet<string> = new Set(['wrong-cluster', 'not-logged-in']);
 const GIVE_UP_MS = 60_000;
 
 export class JobWorker {
-  /** The node in whose process this worker runs; empty for a client. */
-  node = '';
   /** Whether handlers wait for `resume`. */
-  isPaused = false;
+  isPaused: boolean;
   readonly stopped: Promise<void>;
   #settle!: (stopping: Promise<void>) => void;
   readonly #host: JobsHost;
@@ -51,8 +49,14 @@ export class JobWorker {
 
   constructor(host: JobsHost) {
     this.#host = host;
+    this.isPaused = host.process?.isService === true;
     this.#warnings = new RepeatedWarnings(host.environment);
     this.stopped = new Promise((resolve) => (this.#settle = resolve));
+  }
+
+  /** The node in whose process this worker runs; empty for a client. */
+  get #node(): string {
+    return this.#host.process?.nodeId() ?? '';
   }
 
   /** The longest time for which `stop` lets a run go on; undefined without any handler. */
@@ -196,7 +200,7 @@ export class JobWorker {
       } catch (error) {
         for (const queue of this.#queues.values()) queue.markDue();
         if (this.#state.isHeldBack && !wasHeldBack) continue;
-        const isFinal = this.node === '' && FINAL.has((error as HoldfastError).code);
+        const isFinal = this.#node === '' && FINAL.has((error as HoldfastError).code);
         rejectedAtMs = isFinal ? Math.min(rejectedAtMs, environment.now()) : Infinity;
         if (!this.#isStopping && environment.now() - rejectedAtMs >= GIVE_UP_MS) {
           this.#settle(Promise.reject(error));
@@ -220,9 +224,9 @@ export class JobWorker {
     if (session === undefined || session.signal.aborted) {
       return this.#isStopping && this.#ended.length === 0 ? undefined : this.#openSession();
     }
-    const label = (this.node || this.#host.label).slice(0, JOB_LIMITS.textChars);
+    const label = (this.#node || this.#host.label).slice(0, JOB_LIMITS.textChars);
     const command = nextCommand(this.#state, {
-      worker: { label, node: this.node, since: this.#since },
+      worker: { label, node: this.#node, since: this.#since },
       ended: this.#ended,
       wants: Array.from(this.#queues.values()).flatMap((queue) => queue.request(session) ?? []),
       leaves: Array.from(this.#leaving.keys()).filter((name) => !this.#hasRunOf(name)),

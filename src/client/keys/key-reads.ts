@@ -2,6 +2,7 @@
 import { HoldfastError, type Consistency } from '../../base/index.ts';
 import {
   encodeQuery,
+  pastGet,
   type ByteString,
   type RangeQuery,
   type Revision,
@@ -15,10 +16,12 @@ import type {
   RegistryRecord,
 } from '../api/keys.ts';
 import { resultOf, type QueryResult } from '../calls/results.ts';
-import { countAll, countQuery, limited, listQuery, readPage } from '../calls/reads.ts';
+import { readAhead } from '../calls/read-ahead.ts';
+import { countAll, countQuery, limited, listQuery, type Page, pagesOf } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
+import { knownOptions } from '../values/option-names.ts';
 import { encodeKey, viewToReadRecord } from '../values/records.ts';
 import { readLocally } from './local-reads.ts';
 
@@ -33,8 +36,14 @@ export function getKey(
     const revision = wholeNumber(options.revision ?? 0, 'revision') as Revision;
     const consistency = consistencyOf(options);
     if (revision === 0) return getLatest(calls, start, consistency, deadline);
-    const one = { start, end: `${start}\0`, limit: 1, keysOnly: false, revision };
-    return readRange(calls, { type: 'range', ...one }, consistency, deadline).then(foundRecord);
+    const minRevision = Math.max(calls.seenRevision, revision);
+    const direct = calls.direct(consistency, minRevision, deadline.signal);
+    const result = direct?.get(start, consistency, revision);
+    if (result !== undefined) {
+      calls.noteRevision(result.revision);
+      return Promise.resolve(foundRecord(result));
+    }
+    return readRange(calls, pastGet(start, revision), consistency, deadline).then(foundRecord);
   } catch (error) {
     return Promise.reject(error);
   }
@@ -48,7 +57,7 @@ export function getLatest(
 ): Promise<RegistryRecord | undefined> {
   const { seenRevision } = calls;
   const direct = calls.direct(consistency, seenRevision, deadline.signal);
-  const result = direct?.get(key, consistency);
+  const result = direct?.get(key, consistency, 0 as Revision);
   if (consistency === 'local' && (result === undefined || result.revision < seenRevision)) {
     const passesOwnNode = direct === undefined && calls.link.mayHaveFollower === true;
     return passesOwnNode
@@ -107,12 +116,28 @@ export async function listKeys(calls: RegistryCalls, options: ListOptions): Prom
   const deadline = calls.deadline(options, 'list');
   const ask = (part: RangeQuery): Promise<QueryResult> =>
     readRange(calls, part, consistencyOf(options), deadline);
-  const { views, revision, time, more } = await readPage(query, ask);
-  const records = views
-    .map((view) => viewToReadRecord(view, time))
-    .filter((record) => record !== undefined);
+  const records: RegistryRecord[] = [];
+  let revision = 0;
+  let more = false;
+  for await (const page of pagesOf(query, ask)) {
+    for (const record of recordsIn(page)) records.push(record);
+    ({ revision, more } = page);
+  }
+  if (
+    more &&
+    (query.limit === 0 || records.length < query.limit) &&
+    (options.sortBy ?? 'key') !== 'key'
+  ) {
+    const rule = `a list that is sorted by ${options.sortBy} must fit into one response`;
+    const remedy = 'pass a `limit` that fits, or list in key order and sort the records';
+    throw new HoldfastError('too-large', `${rule}: ${remedy}`);
+  }
   const page = limited(options.limit, records, more);
   return { records: page.items, revision, more: page.more };
+}
+
+function recordsIn({ views, time }: Page): RegistryRecord[] {
+  return views.map((view) => viewToReadRecord(view, time)).filter((one) => one !== undefined);
 }
 
 export async function countKeys(calls: RegistryCalls, options: CountOptions): Promise<number> {
@@ -123,24 +148,18 @@ export async function countKeys(calls: RegistryCalls, options: CountOptions): Pr
 
 /** Reads all pages of a list, in key order or its reverse, and as of one revision. */
 export async function* allRecords(
-  list: (options: ListOptions) => Promise<ListPage>,
+  calls: RegistryCalls,
   options: ListOptions,
 ): AsyncGenerator<RegistryRecord> {
+  knownOptions('list', options);
   if ((options.sortBy ?? 'key') !== 'key') {
-    const rule = 'records() always yields in key order: use list() to sort one page';
+    const rule = 'records() always yields in key order: use list() to sort';
     throw new HoldfastError('invalid-argument', rule);
   }
-  let left = options.limit ?? Infinity;
-  let page = await list(options);
-  const { revision } = page;
-  while (left > 0) {
-    for (const record of page.records) {
-      if (left-- <= 0) return;
-      yield record;
-    }
-    const last = page.records.at(-1);
-    if (left === 0 || !page.more || last === undefined) return;
-    const limit = left === Infinity ? {} : { limit: left };
-    page = await list({ ...options, ...limit, revision, after: last.keyBytes });
+  const pages = pagesOf(listQuery(options), (part) =>
+    readRange(calls, part, consistencyOf(options), calls.deadline(options)),
+  );
+  for await (const page of readAhead(pages, calls.environment)) {
+    for (const record of limited(options.limit, recordsIn(page), page.more).items) yield record;
   }
 }

@@ -54,9 +54,9 @@ export function putKey(
     } as const;
     const command: PutCommand = options.keepTtl === true ? { ...plain, keepTtl: true } : plain;
     const { session } = options;
+    if (command.lock) return locks.put(command, session, deadline).then(putRecord);
     const fenced = locks.fences.ofKey(command, session);
     if (fenced instanceof Promise) return fenced;
-    if (command.lock) return locks.put(fenced, session, deadline).then(putRecord);
     const put = calls.proposeFor(fenced, session, deadline, command.ephemeral, putRecord);
     if (fenced === command) return put;
     return put.catch((error: unknown) => locks.fences.rejected(fenced, session, error));

@@ -108,10 +108,11 @@ async function readThroughLeader(
 ): Promise<QueryResult | undefined> {
   const { environment } = calls;
   const lag = lagAt(calls, revision);
-  const deadlineMs = Math.min(deadline.deadlineMs, lag.untilMs);
-  if (environment.now() < deadlineMs) {
+  const leftMs = Math.min(deadline.deadlineMs, lag.untilMs) - environment.now();
+  if (leftMs > 0) {
+    const share = Math.min(1, leftMs / deadline.leftMs());
     try {
-      const result = await calls.query(query, 'linearizable', { ...deadline, deadlineMs });
+      const result = await calls.query(query, 'linearizable', deadline.part(share));
       lags.delete(calls);
       return result;
     } catch (error) {

@@ -17,13 +17,13 @@ const LONG_COMMAND_BYTES = 64 * 1024;
  * @param hasAlternative whether another node might be quicker: see `Connection.isWorthWaiting`
  */
 export function attemptTimeoutMs(
-  call: PendingCall,
+  { call }: PendingCall,
   sentAtMs: number,
   hasAlternative: boolean,
 ): number {
-  const leftMs = call.deadlineMs - sentAtMs;
+  const leftMs = call.deadline.deadlineMs - sentAtMs;
   const wholeMs = leftMs * ATTEMPT_SHARE;
-  const isShort = hasAlternative && mayMoveEarly(call.call);
+  const isShort = hasAlternative && mayMoveEarly(call);
   const ms = isShort ? Math.min(wholeMs, Math.max(MIN_ATTEMPT_MS, leftMs / 3)) : wholeMs;
   return Math.max(1, Math.floor(ms));
 }

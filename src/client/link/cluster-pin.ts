@@ -1,15 +1,20 @@
 import { descendsFrom, hasSeed, lineageOf } from '../../base/index.ts';
 import type { ClientWelcome } from '../../wire/index.ts';
 import type { RejectionCode } from './link.ts';
+import type { DialFault } from './dial-faults.ts';
 
-export const OF_RESTORED_CLUSTER =
-  'it belongs to a restored cluster, and the original one may still be running';
+const OF_RESTORED_CLUSTER: PinRejection = {
+  reason: 'it belongs to a restored cluster, and the original one may still be running',
+  code: undefined,
+  fault: 'restored-cluster',
+};
 
 /** Why the client will not use a node, although the node accepted the connection. */
 export interface PinRejection {
   readonly reason: string;
   /** The code of a permanent rejection; undefined when a later attempt may succeed. */
   readonly code: RejectionCode | undefined;
+  readonly fault?: DialFault;
 }
 
 /**
@@ -82,7 +87,7 @@ export class ClusterPin {
       return { reason: `${reason} by ${this.#clusterId}: ${remedy}`, code: 'wrong-cluster' };
     }
     if (clusterName === this.#clusterName && this.#isSuccessor(clusterId)) {
-      return this.isClusterLost ? undefined : { reason: OF_RESTORED_CLUSTER, code: undefined };
+      return this.isClusterLost ? undefined : OF_RESTORED_CLUSTER;
     }
     const found = `this is cluster '${clusterName}' with id ${clusterId}`;
     const remedy = 'check the endpoints, or open a new client to use this other cluster';

@@ -3,6 +3,7 @@ import { finishes, type Channel, type Request, type Response } from '../../proto
 import { recentStallMs, type ClientEnvironment } from '../time/environment.ts';
 import type { OpenEndpoint, RejectionCode } from './link.ts';
 import { IdleTimer } from './idle-timer.ts';
+import type { DialFault } from './dial-faults.ts';
 
 /** A request in flight, which receives the responses that carry its id. */
 export interface Exchange {
@@ -22,7 +23,12 @@ export interface ConnectionEvents {
   /** Called when a handshake has timed out. It goes on for a while if this returns true. */
   overdue?(connection: Connection, reason: string): boolean;
   /** Called once, before `lost` is called on the pending exchanges. */
-  closed(connection: Connection, reason: string, code: RejectionCode | undefined): void;
+  closed(
+    connection: Connection,
+    reason: string,
+    code: RejectionCode | undefined,
+    fault?: DialFault,
+  ): void;
   leader(address: string, connection: Connection): void;
   /** Called when a report about the leader has ended `isWorthWaiting`. */
   deposed?(connection: Connection): void;
@@ -91,6 +97,7 @@ export class Connection {
   handshakeMs = 0;
   /** Names the step that is pending until the connection is open, as the end of an error. */
   slowStep = (): string => '';
+  #isResolving = (): boolean => false;
   #state: 'opening' | 'open' | 'closed' = 'opening';
   readonly #options: ConnectionOptions;
   #channel: Channel | undefined = undefined;
@@ -125,12 +132,15 @@ export class Connection {
     this.#begunAtMs = environment.now();
     this.#awaitOpening(connectTimeoutMs, connectTimeoutMs);
     const channel = open(this.address, {
-      dialing: (slowStep) => (this.slowStep = () => (this.isOpen ? '' : slowStep())),
+      dialing: (slowStep, isResolving) => {
+        this.slowStep = () => (this.isOpen ? '' : slowStep());
+        this.#isResolving = isResolving;
+      },
       reached: () => (this.#reachedAtMs = environment.now()),
       opened: (nodeId, localAddress, clusterId) => this.#opened(nodeId, localAddress, clusterId),
       arriving: () => this.#silence.noteActivity(),
       response: (response) => this.#received(response),
-      closed: (reason, code) => this.#end(reason, code),
+      closed: (reason, code, fault) => this.#end(reason, code, fault),
     });
     if (this.#isClosed()) channel.close();
     else this.#channel = channel;
@@ -151,9 +161,14 @@ export class Connection {
     });
   }
 
+  /** The fault that the pending step shows, if any. */
+  get slowFault(): DialFault | undefined {
+    return this.#isResolving() ? 'slow-lookup' : undefined;
+  }
+
   #timeOut(reason: string): void {
     const { environment, events } = this.#options;
-    const end = (): void => this.#end(reason, undefined);
+    const end = (): void => this.#end(reason, undefined, this.slowFault);
     this.#cancelConnectTimer = environment.setTimer(OVERDUE_MS, end);
     if (this.#reachedAtMs === undefined || events.overdue?.(this, reason) !== true) end();
   }
@@ -306,7 +321,7 @@ export class Connection {
     if (this.#retired && this.isIdle) this.#end('no longer needed', undefined);
   }
 
-  #end(reason: string, code: RejectionCode | undefined): void {
+  #end(reason: string, code: RejectionCode | undefined, fault?: DialFault): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#cancelConnectTimer();
@@ -317,7 +332,7 @@ export class Connection {
     this.#exchanges.clear();
     // Report the close before calling `lost` on the exchanges, so that their retries are not sent
     // on this connection.
-    this.#options.events.closed(this, reason, code);
+    this.#options.events.closed(this, reason, code, fault);
     for (const [, exchange] of exchanges) exchange.lost(reason);
   }
 }

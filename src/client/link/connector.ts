@@ -5,11 +5,13 @@ import { FIRST_DIAL, nextDial, stepAfterFailure, type Dial, type DialEvent } fro
 import { LeaderLookup } from './leader-lookup.ts';
 import type { RejectionCode } from './link.ts';
 import { Rounds } from './rounds.ts';
+import type { DialFault, EndpointFault } from './dial-faults.ts';
 
 /** Why an endpoint rejected the client or could not be reached. */
 interface Rejection {
   readonly reason: string;
   readonly code: RejectionCode | undefined;
+  readonly fault?: DialFault | undefined;
 }
 
 /**
@@ -223,6 +225,17 @@ export class Connector {
     return reasons.join('; ');
   }
 
+  /** Returns the faults behind the words of `describe`. */
+  faults(): EndpointFault[] {
+    const faults = [...this.#rejections].map(([address, { fault }]) => ({ address, fault }));
+    const candidate = this.#candidate;
+    if (candidate !== undefined && !this.#rejections.has(candidate.address))
+      faults.push({ address: candidate.address, fault: candidate.slowFault });
+    if (this.#options.endpoints.discoveryFault !== undefined)
+      faults.push({ address: '', fault: 'discovery' });
+    return faults;
+  }
+
   /**
    * Returns the error fields of each endpoint's rejection, parsed from its message, because the
    * handshake carries only text.
@@ -334,7 +347,7 @@ export class Connector {
       this.#adopt(connection);
     },
     overdue: (connection, reason) => this.#overdue(connection, reason),
-    closed: (connection, reason, code) => this.#lost(connection, { reason, code }),
+    closed: (connection, reason, code, fault) => this.#lost(connection, { reason, code, fault }),
     leader: (address, connection) => {
       this.level = Math.max(this.level, connection.level);
       this.#leaderNamed(address, connection);

@@ -1,7 +1,6 @@
 /** A link that exists before its cluster is known, so that a registry can be handed out early. */
 import { HoldfastError, type Consistency } from '../../base/index.ts';
 import type { DirectReads } from '../../protocol/index.ts';
-import type { ClientEnvironment } from '../time/environment.ts';
 import { abortError, WaitEnd } from '../time/waiting.ts';
 import type { CallOutcome, Link, LinkCall, LinkResult } from './link.ts';
 import type { WatchAttachment, WatchSubscriber } from './link.ts';
@@ -13,15 +12,13 @@ interface Waiter {
 
 /** Holds calls and watches back, in their order, until `attach` supplies the real link. */
 export class DeferredLink implements Link {
-  readonly #environment: ClientEnvironment;
   readonly #onDemand: () => void;
   readonly #waiters = new Set<Waiter>();
   readonly #subscriptions: ((link: Link) => void)[] = [];
   #link: Link | undefined;
 
   /** @param onDemand called for each call that has to wait. It leads to `attach` or `reject`. */
-  constructor(environment: ClientEnvironment, onDemand: () => void) {
-    this.#environment = environment;
+  constructor(onDemand: () => void) {
     this.#onDemand = onDemand;
   }
 
@@ -82,16 +79,14 @@ export class DeferredLink implements Link {
 
   begin(call: LinkCall, outcome: CallOutcome): void {
     if (this.#link !== undefined) return this.#link.begin(call, outcome);
-    const environment = this.#environment;
-    const deadlineMs = environment.now() + call.timeoutMs;
+    const { signal } = call.deadline;
     const late = 'the service is still starting: await its start() before the first call';
-    const end = new WaitEnd()
-      .onAbortOf(call.signal, () => abortError(call.signal!, 'the call'))
-      .after(call.timeoutMs, environment, () => new HoldfastError('timeout', late));
+    const end = new WaitEnd().onAbortOf(signal, () => abortError(signal!, 'the call'));
+    call.deadline.limit(end, () => new HoldfastError('timeout', late));
     const waiter: Waiter = {
       resume: (link) => {
         end.dispose();
-        link.begin({ ...call, timeoutMs: Math.max(1, deadlineMs - environment.now()) }, outcome);
+        link.begin(call, outcome);
       },
       fail: (error) => {
         end.dispose();

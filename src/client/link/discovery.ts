@@ -9,43 +9,42 @@ export type Discovery = () => Promise<readonly string[]>;
 
 /** `dns:NAME:PORT` or `srv:NAME`, each also with `//SERVER/` after the scheme. */
 const DNS_NAME = /^(dns|srv):(?:\/\/([^/]*)\/)?(.+)$/;
-/** `local:FIRST-LAST`, and optionally `?expect=COUNT`. */
-const LOCAL_PORTS = /^local:(\d{1,5})-(\d{1,5})(?:\?expect=(\d{1,3}))?$/;
+const LOCAL_PORTS = /^local:(\d{1,5})-(\d{1,5})$/;
 const MAX_LOCAL_PORTS = 100;
 const RULE =
   "discover must be 'dns:NAME:PORT', 'srv:NAME', 'local:FIRST-LAST', a list of host:port, or a " +
   'function';
 
-/** A range of ports on this machine. */
-export interface LocalPorts {
-  readonly addresses: readonly string[];
-  /** The number of replicas that must run for a bootstrap, if the text gives it. */
-  readonly expected: number | undefined;
-}
-
 /**
- * Parses `local:...`, and returns undefined for any other kind of discovery.
+ * Returns the addresses of `local:FIRST-LAST`, and undefined for any other kind of discovery.
  * @throws HoldfastError `invalid-argument`
  */
-export function localPortsOf(discover: Discover): LocalPorts | undefined {
+export function localPortsOf(discover: Discover): readonly string[] | undefined {
   if (typeof discover !== 'string' || !discover.startsWith('local:')) return undefined;
-  const [, first, last, expect] = LOCAL_PORTS.exec(discover) ?? [];
-  const length = Number(last) - Number(first) + 1;
-  const expected = expect === undefined ? undefined : Number(expect);
-  if (!(length >= (expected ?? 1) && length <= MAX_LOCAL_PORTS) || expected === 0) {
-    const forms = "'local:7521-7529' or 'local:7521-7529?expect=3'";
-    const rule = `with up to ${MAX_LOCAL_PORTS} ports, and expect from 1 to the number of ports`;
-    throw invalid(`discover: write ${forms}, ${rule}; not '${oneLine(discover, 100)}'`);
+  if (discover.includes('?expect=')) {
+    const instead = 'replicas begin their cluster once, with `holdfast init`';
+    throw invalid(`discover: ?expect= no longer exists: ${instead}. Remove it`);
   }
-  const addresses = Array.from({ length }, (_, i) => `127.0.0.1:${Number(first) + i}`);
-  return { addresses: checked(addresses), expected };
+  const [, first, last] = LOCAL_PORTS.exec(discover) ?? [];
+  const length = Number(last) - Number(first) + 1;
+  if (!(length >= 1 && length <= MAX_LOCAL_PORTS)) {
+    const rule = `write 'local:7521-7529', with up to ${MAX_LOCAL_PORTS} ports`;
+    throw invalid(`discover: ${rule}; not '${oneLine(discover, 100)}'`);
+  }
+  return checked(Array.from({ length }, (_, i) => `127.0.0.1:${Number(first) + i}`));
+}
+
+/** Returns the port of `dns:NAME:PORT`, and undefined for any other kind of discovery. */
+export function dnsPortOf(discover: Discover): number | undefined {
+  const [, scheme, , name] = (typeof discover === 'string' && DNS_NAME.exec(discover)) || [];
+  return scheme === 'dns' ? parseAddress(name!).port : undefined;
 }
 
 /** @throws HoldfastError `invalid-argument` */
 export function discoveryOf(discover: Discover): Discovery {
   if (typeof discover === 'function') return async () => checked(await discover(), true);
   const local = localPortsOf(discover);
-  if (local !== undefined) return discoveryOf(local.addresses);
+  if (local !== undefined) return discoveryOf(local);
   if (typeof discover !== 'string') {
     const addresses = checked(discover);
     if (addresses.length === 0)
@@ -58,7 +57,7 @@ export function discoveryOf(discover: Discover): Discovery {
   }
   const query = dnsQuery(scheme, server, name);
   const isQuick = (): Promise<boolean> => resolvesQuickly(hostOf(name) ?? name);
-  // No last good result stands in here: a bootstrap or a recovery relies on a current list.
+  // No last good result stands in here: a bootstrap relies on a current list.
   return server ? query : () => systemLookups.run(discover, query, isQuick);
 }
 

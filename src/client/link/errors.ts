@@ -1,5 +1,6 @@
 /** Converts errors from the wire to `HoldfastError`. */
 import {
+  awaitsMember,
   fieldsOf,
   HoldfastError,
   knownErrorCode,
@@ -13,6 +14,7 @@ import { levelForCommand } from '../../registry/schema/index.ts';
 import { MAX_REASON_CHARS } from '../../wire/index.ts';
 import { withRemedy } from './limit-remedy.ts';
 import type { StopSignal } from '../time/waiting.ts';
+import { faultsOf, withFaults } from './dial-faults.ts';
 
 /**
  * Converts an error response to a `HoldfastError`. A code that this release does not know becomes
@@ -51,7 +53,7 @@ export function abortedBy(signal: StopSignal, outcome: Outcome = 'not-applied'):
 export function copyOf(error: HoldfastError, outcome: Outcome = error.outcome): HoldfastError {
   const { code, message, leader, fields, cause } = error;
   const known = { outcome, fields, cause, ...(leader === undefined ? {} : { leader }) };
-  return new HoldfastError(code, message, known);
+  return withFaults(new HoldfastError(code, message, known), faultsOf(error));
 }
 
 /**
@@ -115,6 +117,12 @@ export const TRANSIENT_CODES: ReadonlySet<string> = new Set([
 export function isHeldBack(error: unknown): boolean {
   if (!(error instanceof HoldfastError) || error.fields?.reason !== 'recovering') return false;
   return error.code === 'overloaded' && error.outcome === 'not-applied';
+}
+
+/** Whether the leader was too busy for a request, so that its parts would fare no better. */
+export function isShed({ code, fields }: HoldfastError): boolean {
+  if (code !== 'overloaded' || fields?.retryAfterMs === undefined) return false;
+  return fields.limit === undefined && !awaitsMember(fields);
 }
 
 export function registryClosed(): HoldfastError {

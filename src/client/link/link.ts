@@ -1,7 +1,6 @@
 /** The interface between the registry client and the connections to a cluster. */
 import { bugError, unreachable, type Consistency, type HoldfastError } from '../../base/index.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
-import type { StopSignal } from '../time/waiting.ts';
 import type {
   Channel,
   ChannelEvents,
@@ -13,6 +12,7 @@ import type {
   Response,
   StatusReport,
 } from '../../protocol/index.ts';
+import type { DialFault } from './dial-faults.ts';
 
 /** A request without its id and timeout, which differ for each attempt. */
 export type LinkRequest =
@@ -44,10 +44,9 @@ export interface LinkCall {
   readonly isEssential?: boolean;
   /** Lets the follower in this process serve a query, if its result has at least this revision. */
   readonly minRevision?: number | undefined;
-  readonly timeoutMs: number;
-  /** The deadline that `timeoutMs` comes from, if it may grow. */
-  readonly deadline?: CallDeadline | undefined;
-  readonly signal?: StopSignal | undefined;
+  readonly deadline: CallDeadline;
+  /** A batch has the deadline of one of its writes, but that signal ends only that write. */
+  readonly isBatch?: boolean;
 }
 
 export interface LinkResult {
@@ -177,8 +176,8 @@ export interface EndpointEvents extends ChannelEvents {
    * respond.
    */
   reached?(): void;
-  /** Receives a function that names the pending step of the connection: see `slowStep`. */
-  dialing?(slowStep: () => string): void;
+  /** Receives functions that name the pending step of the connection: see `slowStep`. */
+  dialing?(slowStep: () => string, isResolving: () => boolean): void;
   /** Called when part of a long response has arrived. */
   arriving?(): void;
   /**
@@ -186,7 +185,7 @@ export interface EndpointEvents extends ChannelEvents {
    * `localAddress` is the address of this end, if it has one.
    */
   opened(nodeId: string, localAddress?: string, clusterId?: string): void;
-  closed(reason: string, code?: RejectionCode): void;
+  closed(reason: string, code?: RejectionCode, fault?: DialFault): void;
 }
 /**
  * Starts to connect to a node. `events.opened` or `events.closed` is called, possibly before this
@@ -198,6 +197,16 @@ export type OpenEndpoint = (address: string, events: EndpointEvents) => Channel;
 export interface Route {
   readonly link: Link;
   readonly open: OpenEndpoint;
+  /** Returns where to ask for a backup. Absent on the routes of services, which save none. */
+  readonly backupSource?: () => BackupEndpoints;
+}
+
+export interface BackupEndpoints {
+  /** Tried in order. The first node that accepts the request sends the whole backup. */
+  readonly endpoints: readonly string[];
+  readonly open: OpenEndpoint;
+  readonly connectTimeoutMs: number;
+  readonly silenceMs: number;
 }
 
 /** Returns the request to send for one attempt. */

@@ -45,10 +45,7 @@ export class MemberCalls {
   /** Returns the members of the cluster, as the node at the other end of the link knows them. */
   async members(deadline: CallDeadline): Promise<readonly MemberStatus[]> {
     const request = { type: 'status' } as const;
-    const { signal } = deadline;
-    const timeoutMs = this.#leftMs(deadline);
-    return statusIn(await this.#link.call({ request, repeatable: true, timeoutMs, signal }))
-      .members;
+    return statusIn(await this.#link.call({ request, repeatable: true, deadline })).members;
   }
 
   /**
@@ -102,9 +99,8 @@ export class MemberCalls {
     const { signal } = deadline;
     if (this.#closed) throw new HoldfastError('closed', 'this client is closed: use a new one');
     if (signal?.aborted === true) throw abortError(signal, 'the call');
-    const timeoutMs = this.#leftMs(deadline);
     try {
-      return await link.call({ request, repeatable: false, timeoutMs, signal });
+      return await link.call({ request, repeatable: false, deadline });
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code === 'aborted') throw error;
       const { code, message, outcome, fields, cause } = error;
@@ -140,10 +136,6 @@ export class MemberCalls {
     });
     this.#links.set(id, link);
     return link;
-  }
-
-  #leftMs({ deadlineMs }: CallDeadline): number {
-    return Math.max(1, deadlineMs - this.environment.now());
   }
 }
 

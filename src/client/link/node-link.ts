@@ -4,6 +4,7 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import { Connection, type Exchange } from './connection.ts';
 import type { LinkResult, LinkCall, LinkRequest, OpenEndpoint } from './link.ts';
 import { type CallHost, PendingCall } from './pending-call.ts';
+import { fixedDeadline } from '../time/call-deadline.ts';
 
 export interface NodeLinkOptions {
   readonly address: string;
@@ -28,7 +29,8 @@ export async function callOnce(
 ): Promise<LinkResult> {
   const link = new NodeLink({ ...node, connectTimeoutMs: timeoutMs, silenceMs: 0 });
   try {
-    return await link.call({ request, repeatable: false, timeoutMs });
+    const deadline = fixedDeadline(node.environment, timeoutMs);
+    return await link.call({ request, repeatable: false, deadline });
   } finally {
     link.close();
   }
@@ -68,9 +70,8 @@ export class NodeLink {
 
   call(call: LinkCall): Promise<LinkResult> {
     return new Promise((resolve, reject) => {
-      const deadlineMs = this.#environment.now() + call.timeoutMs;
       const outcome = { onResponse: resolve, failed: reject };
-      const pending = new PendingCall(call, deadlineMs, this.#host, outcome);
+      const pending = new PendingCall(call, this.#environment.now(), this.#host, outcome);
       this.#deadlines.add(pending);
       this.send(pending);
     });
@@ -102,8 +103,11 @@ export class NodeLink {
 
   /** Closes the connection. Pending calls fail, with the step in which they have waited. */
   giveUp(afterMs: number): void {
-    const within = `${Math.ceil(afterMs)} ms${this.#connection.slowStep()}`;
-    this.#connection.close(`no response within ${within}`);
+    this.#connection.close(this.#noResponse(afterMs));
+  }
+
+  #noResponse(withinMs: number): string {
+    return `no response within ${Math.ceil(withinMs)} ms${this.#connection.slowStep()}`;
   }
 
   #opened({ address, nodeId, isTemporary }: NodeLinkOptions): void {
@@ -128,14 +132,13 @@ export class NodeLink {
   readonly #host: CallHost = {
     now: () => this.#environment.now(),
     setTimer: (delayMs, callback) => this.#environment.setTimer(delayMs, callback),
-    attemptTimeoutMs: (call) => Math.max(1, call.deadlineMs - this.#environment.now()),
+    attemptTimeoutMs: ({ call }) => call.deadline.leftMs(),
     again: (call) => call.fail(call.lastRejection!),
     rejected: () => undefined,
     onNoResponse: () => undefined,
-    expired: (call) => {
-      const within = `${Math.ceil(call.call.timeoutMs)} ms${this.#connection.slowStep()}`;
-      call.fail(new HoldfastError('timeout', `no response within ${within}`));
-    },
+    postponed: (call) => this.#deadlines.add(call),
+    expired: (call) =>
+      call.fail(new HoldfastError('timeout', this.#noResponse(call.call.deadline.timeoutMs))),
     settled: (call) => {
       this.#deadlines.delete(call);
       this.drop(call);

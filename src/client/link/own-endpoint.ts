@@ -33,7 +33,7 @@ export function openOwn(
       events.opened(own.identity.nodeId, undefined, own.identity.clusterId);
     } else {
       own.close();
-      events.closed(rejection.reason, rejection.code);
+      events.closed(rejection.reason, rejection.code, rejection.fault);
     }
   };
   const response: ChannelEvents['response'] = (message) => {

@@ -22,8 +22,8 @@ export interface CallHost {
   rejected(connection: Connection, error: HoldfastError): void;
   /** Called when the connection's node has not responded to the call for `forMs`. */
   onNoResponse(connection: Connection, forMs: number): void;
-  /** Gives a call that is due more time, if it may have that. Returns whether it did. */
-  extended?(call: PendingCall): boolean;
+  /** Called for a call that was due, and whose deadline has moved. */
+  postponed(call: PendingCall): void;
   expired(call: PendingCall): void;
   settled(call: PendingCall): void;
 }
@@ -42,9 +42,8 @@ const HAS_EFFECT: Readonly<Record<LinkCall['request']['type'], boolean>> = {
 /** A call in progress: sent, or waiting to be sent. It ends exactly once. */
 export class PendingCall implements Exchange, Expiring {
   readonly call: LinkCall;
-  deadlineMs: number;
-  /** The whole time, which grows with the deadline. */
-  timeoutMs: number;
+  /** When the link got the call. */
+  readonly beganAtMs: number;
   slot = -1;
   readonly #host: CallHost;
   readonly #outcome: CallOutcome;
@@ -65,13 +64,17 @@ export class PendingCall implements Exchange, Expiring {
   #cancelTimer: (() => void) | undefined = undefined;
   #done = false;
 
-  constructor(call: LinkCall, deadlineMs: number, host: CallHost, outcome: CallOutcome) {
+  constructor(call: LinkCall, nowMs: number, host: CallHost, outcome: CallOutcome) {
     this.call = call;
-    this.deadlineMs = deadlineMs;
-    this.timeoutMs = call.timeoutMs;
+    this.beganAtMs = nowMs;
     this.#host = host;
     this.#outcome = outcome;
-    this.#ignoreAbort = call.signal && this.#abortBy(call.signal);
+    const signal = call.isBatch === true ? undefined : call.deadline.signal;
+    this.#ignoreAbort = signal && this.#abortBy(signal);
+  }
+
+  get deadlineMs(): number {
+    return this.call.deadline.deadlineMs;
   }
 
   /** Whether the call may have been applied, or may be applied later, if it is abandoned now. */
@@ -150,7 +153,7 @@ export class PendingCall implements Exchange, Expiring {
   }
 
   expire(): void {
-    if (this.#host.extended?.(this) === true) return;
+    if (this.call.deadline.hasTimeLeft()) return this.#host.postponed(this);
     const connection = this.#connection;
     if (connection !== undefined) {
       this.#host.onNoResponse(connection, this.#host.now() - this.#sentAtMs);

@@ -4,6 +4,7 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import { settledWithin } from '../time/waiting.ts';
 import { type OpenEndpoint, statusIn } from './link.ts';
 import { NodeLink } from './node-link.ts';
+import { fixedDeadline } from '../time/call-deadline.ts';
 
 /** The status of one endpoint, or why it could not be reached. */
 export interface EndpointStatus {
@@ -34,7 +35,8 @@ export async function probe(
   const node = { address: endpoint, open, environment };
   const link = new NodeLink({ ...node, connectTimeoutMs: timeoutMs, silenceMs: 0 });
   try {
-    const result = link.call({ request: { type: 'status' }, repeatable: false, timeoutMs });
+    const deadline = fixedDeadline(environment, timeoutMs);
+    const result = link.call({ request: { type: 'status' }, repeatable: false, deadline });
     if (lag !== undefined) {
       await Promise.race([result, lag.firstResponse]);
       await settledWithin(result, lag.maxMs, environment);

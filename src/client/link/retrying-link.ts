@@ -23,7 +23,6 @@ import { Endpoints } from './endpoints.ts';
 import { WriteBatcher, mayBeBatched } from './write-batcher.ts';
 import { NodeLink } from './node-link.ts';
 import { type CallHost, PendingCall } from './pending-call.ts';
-import { extend } from '../time/call-deadline.ts';
 import { Deadlines } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { TRANSIENT_CODES } from './errors.ts';
@@ -36,6 +35,7 @@ import {
   type WatchAttachment,
   type WatchSubscriber,
 } from './link.ts';
+import { withFaults } from './dial-faults.ts';
 
 export interface RetryingLinkOptions extends Pick<OwnEndpointOptions, 'program'> {
   readonly endpoints: readonly string[] | Endpoints;
@@ -97,8 +97,7 @@ export class RetryingLink implements Link {
   constructor(options: RetryingLinkOptions) {
     this.#options = options;
     this.#deadlines = new Deadlines(options.environment);
-    const now = (): number => options.environment.now();
-    this.#batcher = new WriteBatcher(now, (call, outcome) => this.#send(call, outcome));
+    this.#batcher = new WriteBatcher((call, outcome) => this.#send(call, outcome));
     const { endpoints, environment } = options;
     this.#endpoints =
       endpoints instanceof Endpoints ? endpoints : new Endpoints(endpoints, environment);
@@ -129,7 +128,7 @@ export class RetryingLink implements Link {
       new Detour({
         ...options,
         ...options.others,
-        waitedMs: () => now() - this.#deadlines.all().reduce(earliestStart, Infinity),
+        waitedMs: () => environment.now() - this.#deadlines.all().reduce(earliestStart, Infinity),
         home: () => this.#connector.current,
         arrival: () => this.#check(),
         moved: (from) => {
@@ -215,8 +214,7 @@ export class RetryingLink implements Link {
       outcome.failed(ended);
       return undefined;
     }
-    const deadlineMs = this.#options.environment.now() + call.timeoutMs;
-    const pending = new PendingCall(call, deadlineMs, this.#host, outcome);
+    const pending = new PendingCall(call, this.#options.environment.now(), this.#host, outcome);
     this.#deadlines.add(pending);
     this.#dispatch(pending);
     return pending;
@@ -257,9 +255,9 @@ export class RetryingLink implements Link {
   }
 
   /** Returns an error if the link is closed, or the call's signal is aborted. */
-  #endedError({ signal }: LinkCall): HoldfastError | undefined {
+  #endedError({ deadline: { signal }, isBatch }: LinkCall): HoldfastError | undefined {
     if (this.#closed) return this.#closedError();
-    if (signal?.aborted !== true) return undefined;
+    if (signal?.aborted !== true || isBatch === true) return undefined;
     const cause: unknown = signal.reason;
     return new HoldfastError('aborted', 'the signal was aborted before the call', { cause });
   }
@@ -401,6 +399,7 @@ export class RetryingLink implements Link {
     const error = new HoldfastError(code, `no endpoint accepts this client: ${reasons}`, {
       fields,
     });
+    withFaults(error, this.#connector.faults());
     for (const call of this.#waiting) call.fail(error);
     for (const watch of this.#watches) watch.end(error);
   }
@@ -424,14 +423,7 @@ export class RetryingLink implements Link {
     onNoResponse: (connection, forMs) => {
       if (forMs >= MIN_NO_RESPONSE_MS && !connection.isMerelySlow) this.#countFailure(connection);
     },
-    extended: (call) => {
-      const { deadline } = call.call;
-      if (deadline === undefined || !extend(deadline, this.#options.environment)) return false;
-      call.timeoutMs += deadline.deadlineMs - call.deadlineMs;
-      call.deadlineMs = deadline.deadlineMs;
-      this.#deadlines.add(call);
-      return true;
-    },
+    postponed: (call) => this.#deadlines.add(call),
     expired: (call) =>
       call.fail(timeoutError(call, this.#waiting.has(call) ? this.#connector : undefined)),
     settled: (call) => {
@@ -482,8 +474,8 @@ export class RetryingLink implements Link {
   }
 }
 
-function earliestStart(earliestMs: number, { deadlineMs, timeoutMs }: PendingCall): number {
-  return Math.min(earliestMs, deadlineMs - timeoutMs);
+function earliestStart(earliestMs: number, { beganAtMs }: PendingCall): number {
+  return Math.min(earliestMs, beganAtMs);
 }
 
 /** Whether a node responds to this request from its own state, without the leader. */

@@ -1,20 +1,14 @@
 /**
- * Connects to a node over TCP or TLS: agrees on a protocol version, checks that the node belongs to
- * the right cluster, then carries requests and responses.
+ * Connects to a node over TCP or TLS: checks that the node belongs to the right cluster, then
+ * carries requests and responses.
  */
 import { isIP, type Socket } from 'node:net';
-import {
-  type ErrorCode,
-  MalformedBytesError,
-  NEWEST_LEVEL,
-  setSilenceTimer,
-} from '../../base/index.ts';
+import { MalformedBytesError, NEWEST_LEVEL, setSilenceTimer } from '../../base/index.ts';
 import {
   type Channel,
   decodeResponse,
   frameRequest,
-  isKnownIn,
-  maxFrameBytesIn,
+  MAX_FRAME_BYTES,
   type Request,
   type Response,
   RESPONSE_FRAME,
@@ -33,19 +27,23 @@ import {
   FrameWriter,
   offerHello,
   type HelloResult,
+  type HolderRoute,
   openSocket,
-  otherVersion,
   parseAddress,
   prefetchHosts,
   PROTOCOL_VERSION,
   randomAttempt,
   slowStep,
   receiveFrames,
-  SAME_SECRET,
+  isOfSecret,
+  isResolving,
+  isSecretError,
   whenOpen,
   WireError,
   failureText,
   isTls,
+  isTooOld,
+  tooOld,
 } from '../../wire/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import type { ClusterPin } from './cluster-pin.ts';
@@ -56,6 +54,7 @@ import {
   type RejectionCode,
 } from './link.ts';
 import type { ClientTls } from '../api/connect.ts';
+import type { DialFault } from './dial-faults.ts';
 
 export interface TcpEndpointOptions {
   /** The name that the node's cluster must have; '' accepts any cluster. */
@@ -74,8 +73,7 @@ export interface TcpEndpointOptions {
   readonly program?: ClientProgram | undefined;
   /** TLS settings, read for each connection since they may be renewed; undefined for plain TCP. */
   readonly tls: ClientTls | undefined;
-  /** See `DialTarget`. */
-  readonly socketPath?: string | undefined;
+  readonly route?: HolderRoute | undefined;
 }
 
 type Accepted = Extract<HelloResult, { type: 'accepted' }>;
@@ -95,10 +93,8 @@ class TcpEndpoint implements Channel {
   readonly #attempt: number;
   readonly #events: EndpointEvents;
   readonly #options: TcpEndpointOptions;
-  /** The current socket; undefined if the address was invalid, and the endpoint is then closed. */
-  #socket: Socket | undefined;
-  /** The version of the client protocol in use. */
-  #version = CLIENT_PROTOCOL_VERSION;
+  /** Undefined if the address was invalid, and the endpoint is then closed. */
+  readonly #socket: Socket | undefined;
   #frames: FrameWriter | undefined = undefined;
   /** The node's welcome, while it was accepted only because the client had no cluster yet. */
   #unbound: ClientWelcome | undefined;
@@ -115,24 +111,24 @@ class TcpEndpoint implements Channel {
     this.#attempt = attempt;
     this.#events = events;
     this.#options = options;
-    this.#socket = this.#dial(PROTOCOL_VERSION);
+    this.#socket = this.#dial();
   }
 
-  /**
-   * Opens a socket and starts the handshake. Returns undefined if the address is invalid.
-   * @param version the highest protocol version to offer
-   */
-  #dial(version: number): Socket | undefined {
-    const { tls, socketPath } = this.#options;
+  /** Opens a socket and starts the handshake. Returns undefined if the address is invalid. */
+  #dial(): Socket | undefined {
+    const { tls, route } = this.#options;
     let socket: Socket;
     try {
-      socket = open({ ...parseAddress(this.#address), socketPath }, tls, this.#attempt);
+      socket = open({ ...parseAddress(this.#address), ...route }, tls, this.#attempt);
     } catch (error) {
       // The address may be malformed: it can come from a node's redirect instead of the options.
       this.#end(error instanceof Error ? error.message : String(error));
       return undefined;
     }
-    this.#events.dialing?.(() => slowStep(socket));
+    this.#events.dialing?.(
+      () => slowStep(socket),
+      () => isResolving(socket),
+    );
     const failed = (error: Error): void => this.#connectFailed(socket, error);
     // An error event without a listener would end the process.
     socket.on('error', () => undefined);
@@ -140,7 +136,7 @@ class TcpEndpoint implements Channel {
     socket.once('connect', () => this.#events.reached?.());
     whenOpen(socket, () => {
       socket.off('error', failed);
-      this.#sendHello(socket, version);
+      this.#sendHello(socket);
     });
     return socket;
   }
@@ -149,24 +145,14 @@ class TcpEndpoint implements Channel {
     const frames = this.#frames;
     if (this.#closed || frames === undefined) return;
     this.#hasRequestedData ||= request.type !== 'login' && request.type !== 'status';
-    if (!isKnownIn(this.#version, request)) {
-      this.#reject(
-        request,
-        'wrong-version',
-        'the node runs an older release that cannot do this: upgrade it',
-      );
-    } else if (frameRequest(frames, request, this.#version) === 0) {
-      const limit = maxFrameBytesIn(this.#version);
-      const message =
-        `the request, with key and value, exceeds the maximum message size of ${limit} bytes: ` +
-        'store large data elsewhere (`holdfast limits list` shows maxValueBytes)';
-      this.#reject(request, 'too-large', message);
-    }
-  }
-
-  #reject({ id }: Request, code: ErrorCode, message: string): void {
+    if (frameRequest(frames, request) > 0) return;
+    const message =
+      'the request, with key and value, exceeds the maximum message size of ' +
+      `${MAX_FRAME_BYTES} bytes: store large data elsewhere (\`holdfast limits list\` shows ` +
+      'maxValueBytes)';
+    const { id } = request;
     const outcome = 'not-applied';
-    this.#events.response({ type: 'error', id, code, message, outcome, leader: '' });
+    this.#events.response({ type: 'error', id, code: 'too-large', message, outcome, leader: '' });
   }
 
   close(): void {
@@ -177,48 +163,53 @@ class TcpEndpoint implements Channel {
     else this.#socket?.destroySoon();
   }
 
-  #sendHello(socket: Socket, version: number): void {
+  #sendHello(socket: Socket): void {
     const { environment, connectTimeoutMs, clusterName, program } = this.#options;
     if (this.#closed) return;
     const hello = {
       clientProtocolVersion: CLIENT_PROTOCOL_VERSION,
       clusterName,
       program,
-      readsErrorFields: true,
       newestLevel: NEWEST_LEVEL,
     };
-    const payload = encodeClientHello(hello, version);
+    const payload = encodeClientHello(hello);
     const setTimer = setSilenceTimer.bind(undefined, environment);
     const handshake = { timeoutMs: connectTimeoutMs, setTimer };
-    const offer = { streamKind: 'client', version, payload } as const;
+    const offer = { streamKind: 'client', version: PROTOCOL_VERSION, payload } as const;
     offerHello(socket, offer, handshake, (result) => {
-      const other = otherVersion(version, result);
       if (this.#closed) socket.destroy();
-      else if (other !== undefined) this.#socket = this.#dial(other);
       else if (result.type === 'accepted') this.#accepted(socket, result);
-      else if (result.type === 'refused') this.#end(result.reason, rejectionCode(result.code));
+      else if (result.type === 'refused') this.#rejected(result.reason, rejectionCode(result.code));
       else this.#failed(result.error);
     });
   }
 
+  /** Without certificates, a client can be rejected for its identity only by a secret or key. */
+  #rejected(reason: string, code: RejectionCode | undefined): void {
+    const { tls } = this.#options;
+    const isAboutSecret = code === 'wrong-certificate' && (tls === undefined || isOfSecret(tls));
+    this.#end(reason, code, isAboutSecret ? 'secret' : undefined);
+  }
+
   #failed(error: WireError): void {
     if (error.rule === 'wrong-version') this.#end(error.message, 'wrong-version');
-    else if (error.rule === 'closed') this.#end(error.message + this.#tlsHint());
+    else if (error.rule === 'closed') this.#closedAtOnce(error.message);
     else this.#end(error.message);
   }
 
   /**
-   * Returns a hint for the error of a connection that the peer closed at once. The likely causes
-   * are that only one side uses TLS, or that the node is overloaded.
+   * Ends a connection that the peer closed at once. The likely causes are that only one side uses
+   * TLS, or that the node is overloaded.
    */
-  #tlsHint(): string {
-    const tls =
-      this.#options.tls === undefined
-        ? 'uses TLS? This client has no secret or CA: give it HOLDFAST_SECRET or the option ' +
-          'secret, or else tls.ca or --tls-ca.'
-        : 'does not use TLS?';
+  #closedAtOnce(reason: string): void {
+    const isPlain = this.#options.tls === undefined;
+    const tls = isPlain
+      ? 'uses TLS? This client has no secret or CA: give it HOLDFAST_SECRET or the option ' +
+        'secret, or else tls.ca or --tls-ca.'
+      : 'does not use TLS?';
     const crowded = 'the node may have too many new clients at once, or no free file descriptors';
-    return ` (is it a port that ${tls} If not, ${crowded})`;
+    const hint = `is it a port that ${tls} If not, ${crowded}`;
+    this.#end(`${reason} (${hint})`, undefined, isPlain ? 'secret' : undefined);
   }
 
   /** Handles a failure to connect or to agree on TLS. */
@@ -226,17 +217,18 @@ class TcpEndpoint implements Channel {
     const reason = failureText(error);
     const untrusted = isTls(socket) && socket.authorizationError;
     const check = "check the node's certificate and its chain against this client's CA";
-    if (reason.endsWith(SAME_SECRET)) this.#end(reason, 'wrong-certificate');
+    if (isSecretError(error)) this.#end(reason, 'wrong-certificate', 'secret');
     else if (untrusted)
       this.#end(`its certificate is not trusted: ${reason} (${check})`, 'wrong-certificate');
-    else if (error.message.includes(ENDED_EARLY)) this.#end(reason + this.#tlsHint());
+    else if (error.message.includes(ENDED_EARLY)) this.#closedAtOnce(reason);
+    else if (Object(error).code === 'ECONNREFUSED') this.#end(reason, undefined, 'no-listener');
     else this.#end(reason);
   }
 
-  #accepted(socket: Socket, { payload, version, decoder }: Accepted): void {
+  #accepted(socket: Socket, { payload, decoder }: Accepted): void {
     let welcome: ClientWelcome;
     try {
-      welcome = decodeClientWelcome(payload, version);
+      welcome = decodeClientWelcome(payload);
     } catch (error) {
       if (!(error instanceof MalformedBytesError)) throw error;
       this.#end(`malformed handshake response: ${error.message} (an incompatible release?)`);
@@ -244,15 +236,13 @@ class TcpEndpoint implements Channel {
     }
     const rejection = this.#options.pin?.check(welcome);
     if (rejection !== undefined) {
-      this.#end(rejection.reason, rejection.code);
+      this.#end(rejection.reason, rejection.code, rejection.fault);
       return;
     }
     if (this.#options.pin?.isBound === false && welcome.clusterId !== '') this.#unbound = welcome;
     if (this.#options.environment.isBackground === true) socket.unref();
-    this.#version = welcome.clientProtocolVersion;
-    const maxFrameBytes = maxFrameBytesIn(this.#version);
-    decoder.maxFrameBytes = maxFrameBytes;
-    this.#frames = new FrameWriter(socket, { maxFrameBytes });
+    decoder.maxFrameBytes = MAX_FRAME_BYTES;
+    this.#frames = new FrameWriter(socket, { maxFrameBytes: MAX_FRAME_BYTES });
     this.#events.opened(welcome.nodeId, localAddressOf(socket), welcome.clusterId);
     const { leaderAddress: address, level, members, revision } = welcome;
     prefetchHosts(members ?? []);
@@ -278,7 +268,7 @@ class TcpEndpoint implements Channel {
       const remedy = 'check that client and node run compatible releases';
       throw new WireError('unexpected-frame', `unexpected frame of kind ${frame.kind}; ${remedy}`);
     }
-    const response = decodeResponse(frame.head);
+    const response = unlessTooOld(decodeResponse(frame.head));
     if (response.type === 'leader') prefetchHosts(response.members ?? []);
     if (this.#unbound !== undefined) this.#bindBy(response, this.#unbound);
     if (!this.#closed) this.#events.response(response);
@@ -300,12 +290,20 @@ class TcpEndpoint implements Channel {
       this.#end('the endpoints belong to different clusters: correct `endpoints` or `discover`');
   }
 
-  #end(reason: string, code?: RejectionCode): void {
+  #end(reason: string, code?: RejectionCode, fault?: DialFault): void {
     if (this.#closed) return;
     this.#closed = true;
     this.#socket?.destroy();
-    this.#events.closed(reason, code);
+    this.#events.closed(reason, code, fault);
   }
+}
+
+/** Replaces the status of a node that is too old by an error. A welcome names no release. */
+function unlessTooOld(response: Response): Response {
+  const release = response.type === 'status' ? response.status.level?.release : undefined;
+  if (release === undefined || !isTooOld(release)) return response;
+  const { code, reason: message } = tooOld('the node', release);
+  return { type: 'error', id: response.id, code, message, outcome: 'not-applied', leader: '' };
 }
 
 function open(target: DialTarget, tls: ClientTls | undefined, attempt: number): Socket {

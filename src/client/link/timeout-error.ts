@@ -1,36 +1,34 @@
 /** Explains why a call has reached its deadline. */
 import { HoldfastError, type ErrorCode } from '../../base/index.ts';
-import { SLOW_LOOKUP } from '../../wire/index.ts';
-import { OF_RESTORED_CLUSTER } from './cluster-pin.ts';
 import { withRemedy } from './limit-remedy.ts';
 import type { Connector } from './connector.ts';
 import { NO_LEADER_CODES } from './errors.ts';
 import type { PendingCall } from './pending-call.ts';
+import { withFaults, type DialFault } from './dial-faults.ts';
 
-/** The next step if no endpoint was reached, by a part of the reasons. */
-const REMEDIES = [
+/** The next step if no endpoint was reached. The first fault that any endpoint has decides. */
+const REMEDIES: readonly (readonly [DialFault, string])[] = [
   [
-    OF_RESTORED_CLUSTER,
+    'restored-cluster',
     'once the original is stopped for good, open a new client to use the restored one',
   ],
-  ['HOLDFAST_SECRET', 'check HOLDFAST_SECRET or TLS, then the endpoints, and that the nodes run'],
-  ['the password callback', 'correct the function that is given as `password`'],
-  ["the node's worker thread has exited", 'start the node again'],
-  ['the discover function', 'correct that function'],
-  [SLOW_LOOKUP, 'check the name servers, or raise `requestTimeout`'],
-  ['discover: ', 'check `discover`, and that the nodes run'],
-] as const;
+  ['secret', 'check HOLDFAST_SECRET or TLS, then the endpoints, and that the nodes run'],
+  ['password-callback', 'correct the function that is given as `password`'],
+  ['slow-lookup', 'check the name servers, or raise `requestTimeout`'],
+  ['discovery', 'check `discover`, and that the nodes run'],
+];
 
 /** @param connector given if the call still waits for a connection */
 export function timeoutError(call: PendingCall, connector: Connector | undefined): HoldfastError {
-  const within = `within ${Math.ceil(call.timeoutMs)} ms`;
+  const within = `within ${Math.ceil(call.call.deadline.timeoutMs)} ms`;
   if (connector !== undefined) {
     const tried = withRemedy(connector.describe(), ...connector.rejections());
+    const faults = connector.faults();
     const remedy =
-      REMEDIES.find(([reason]) => tried.includes(reason))?.[1] ??
+      REMEDIES.find(([known]) => faults.some(({ fault }) => fault === known))?.[1] ??
       'check the endpoints, and that the nodes run';
     const text = `no endpoint reached ${within}: ${tried}; ${remedy}`;
-    return new HoldfastError('connection-lost', text);
+    return withFaults(new HoldfastError('connection-lost', text), faults);
   }
   const rejection = call.lastRejection;
   if (rejection === undefined) {

@@ -7,7 +7,8 @@ import {
   splitResults,
 } from '../../registry/schema/index.ts';
 import { onAbort, queueMicrotask } from '../../system/index.ts';
-import { abortedBy, copyOf, TRANSIENT_CODES, readResponse } from './errors.ts';
+import { endsAlike } from '../time/call-deadline.ts';
+import { abortedBy, copyOf, isShed, TRANSIENT_CODES, readResponse } from './errors.ts';
 import type { CallOutcome, LinkResult, LinkCall, LinkRequest } from './link.ts';
 
 /**
@@ -15,8 +16,6 @@ import type { CallOutcome, LinkResult, LinkCall, LinkRequest } from './link.ts';
  * a response can still be retried on another node before its full timeout.
  */
 const MAX_REQUEST_BYTES = 60 * 1024;
-/** A write joins a batch only if its timeout differs from the first write's by less than this. */
-const SAME_TIMEOUT_MS = 10;
 
 /** A write that may be batched. */
 export interface BatchableCall extends LinkCall {
@@ -42,7 +41,7 @@ class Part {
   constructor(call: BatchableCall, outcome: CallOutcome) {
     this.call = call;
     this.#outcome = outcome;
-    const { signal } = call;
+    const { signal } = call.deadline;
     if (signal === undefined) return;
     this.#ignoreAbort = onAbort(signal, () => {
       const isInDoubt = this.sentWith?.inDoubt === true;
@@ -88,7 +87,6 @@ export function mayBeBatched(call: LinkCall, level: number): call is BatchableCa
  * one log entry and one response, and each write still has its own result.
  */
 export class WriteBatcher {
-  readonly #now: () => number;
   readonly #send: Send;
   #waiting: Part[] = [];
   #waitingBytes = 0;
@@ -100,8 +98,7 @@ export class WriteBatcher {
   #uncounted = 0;
 
   /** @param send sends a call immediately; returns undefined if the call has already failed */
-  constructor(now: () => number, send: Send) {
-    this.#now = now;
+  constructor(send: Send) {
     this.#send = send;
   }
 
@@ -113,7 +110,9 @@ export class WriteBatcher {
   add(call: BatchableCall, outcome: CallOutcome): void {
     const first = this.#waiting[0]?.call;
     const bytes = this.#waitingBytes + call.request.command.length;
-    const fits = first === undefined || (bytes <= MAX_REQUEST_BYTES && endsAlike(call, first));
+    const fits =
+      first === undefined ||
+      (bytes <= MAX_REQUEST_BYTES && endsAlike(call.deadline, first.deadline));
     if (!fits) this.flush();
     this.#waiting.push(new Part(call, outcome));
     this.#waitingBytes += call.request.command.length;
@@ -151,29 +150,24 @@ export class WriteBatcher {
       sent = left;
       return requestFor(left);
     };
-    const timeoutMs = Math.max(...batch.map(({ call }) => call.timeoutMs));
+    let { deadline } = batch[0]!.call;
+    for (const { call } of batch) {
+      if (call.deadline.deadlineMs > deadline.deadlineMs) ({ deadline } = call);
+    }
     const isOrdered = batch.every(({ call }) => call.isOrdered === true);
-    const sentAtMs = this.#now();
     const uncounted = batch.length - 1;
     this.#uncounted += uncounted;
     const done = (): void => void (this.#uncounted -= uncounted);
     const call = this.#send(
-      {
-        request,
-        renewed,
-        repeatable: true,
-        isOrdered,
-        timeoutMs,
-        deadline: batch[0]!.call.deadline,
-      },
+      { request, renewed, repeatable: true, isOrdered, deadline, isBatch: true },
       {
         onResponse: (result) => {
           done();
-          this.#settleEach(sent, result, this.#now() - sentAtMs);
+          this.#settleEach(sent, result);
         },
         failed: (error) => {
           done();
-          this.#failEach(batch, error, this.#now() - sentAtMs);
+          this.#failEach(batch, error);
         },
       },
     );
@@ -183,17 +177,22 @@ export class WriteBatcher {
   /**
    * Fails a batch. If the error may concern only one of its writes, each is retried individually.
    */
-  #failEach(batch: readonly Part[], error: HoldfastError, tookMs: number): void {
+  #failEach(batch: readonly Part[], error: HoldfastError): void {
+    if (isShed(error)) {
+      // The writes come back to their queue. A copy for each would cost more than their service.
+      for (const outcome of leaveAll(batch)) outcome?.failed(error);
+      return;
+    }
     const mayDiffer = error.outcome === 'not-applied' && !TRANSIENT_CODES.has(error.code);
     leaveAll(batch).forEach((outcome, i) => {
       if (outcome === undefined) return;
-      if (mayDiffer) this.#send(shortened(batch[i]!.call, tookMs), outcome);
+      if (mayDiffer) this.#send(batch[i]!.call, outcome);
       // Copy the error, because each caller adds its own frames to its stack.
       else outcome.failed(copyOf(error));
     });
   }
 
-  #settleEach(batch: readonly Part[], result: LinkResult, tookMs: number): void {
+  #settleEach(batch: readonly Part[], result: LinkResult): void {
     const { response, sentAtMs, wasInDoubt } = result;
     let results: readonly Uint8Array[];
     try {
@@ -203,7 +202,7 @@ export class WriteBatcher {
       const payload = response.type === 'ok' ? response.payload : new Uint8Array(0);
       results = readResponse(split, payload, 'unknown');
     } catch (error) {
-      this.#failEach(batch, error as HoldfastError, tookMs);
+      this.#failEach(batch, error as HoldfastError);
       return;
     }
     leaveAll(batch).forEach((outcome, i) => {
@@ -216,26 +215,14 @@ export class WriteBatcher {
       }
       // The node left this write's result out of the response. Resend the write alone: the registry
       // deduplicates it, and returns the cached result.
-      this.#send(shortened(batch[i]!.call, tookMs), afterAttempt(outcome));
+      this.#send(batch[i]!.call, afterAttempt(outcome));
     });
   }
-}
-
-/** A batch has one deadline, so its writes need one timeout, which grows for all or none. */
-function endsAlike(one: LinkCall, other: LinkCall): boolean {
-  const isFixed = one.deadline?.maxTimeoutMs === undefined;
-  const isOtherFixed = other.deadline?.maxTimeoutMs === undefined;
-  const gapMs = Math.abs(one.timeoutMs - other.timeoutMs);
-  return gapMs < SAME_TIMEOUT_MS && isFixed === isOtherFixed;
 }
 
 function requestFor(batch: readonly Part[]): LinkRequest {
   const commands = batch.map(({ call }) => call.request.command);
   return { type: 'propose', command: encodeBatch(commands) };
-}
-
-function shortened(call: LinkCall, byMs: number): LinkCall {
-  return { ...call, timeoutMs: Math.max(1, call.timeoutMs - byMs) };
 }
 
 /** Wraps the outcome of a write that was sent before, and so may already have been applied. */

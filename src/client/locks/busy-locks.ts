@@ -9,6 +9,7 @@ import { countLockWaiter } from '../calls/work-metrics.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { textOf } from '../values/records.ts';
 import type { LockRequest } from './lock-values.ts';
+import { fixedDeadline } from '../time/call-deadline.ts';
 
 /**
  * The more locks are crowded, the fewer callers each gets, since releases wait behind all their
@@ -46,8 +47,9 @@ export class BusyLocks {
     this.#resize(gate, gate.load + 1);
     if (gate.tryEnter()) return await this.#leaveAfter(name, gate, take(request));
     const sinceMs = this.#environment.now();
-    const deadlineMs = sinceMs + (request.waitMs ?? Infinity);
-    await gate.wait({ deadlineMs, signal: request.options.signal }).finally(countLockWaiter());
+    const { waitMs = Infinity, options } = request;
+    const deadline = request.deadline ?? fixedDeadline(this.#environment, waitMs, options.signal);
+    await gate.wait(deadline).finally(countLockWaiter());
     const waitedMs = this.#environment.now() - sinceMs;
     return await this.#leaveAfter(name, gate, take({ ...request, waitedMs }));
   }

@@ -8,7 +8,7 @@ import { NO_SESSION } from '../calls/acting-session.ts';
 import { NO_OP, type Prepared, type RegistryCalls } from '../calls/registry-calls.ts';
 import type { CommandResult } from '../calls/results.ts';
 import { isTemporary, retryWithBackoff } from '../calls/retry-with-backoff.ts';
-import { NO_DEADLINE, type CallDeadline } from '../time/call-deadline.ts';
+import { deadlineIn, fixedDeadline, type CallDeadline } from '../time/call-deadline.ts';
 import { PendingWork } from '../time/pending-work.ts';
 import { sharedController } from '../time/waiting.ts';
 import { isOver } from './lock-errors.ts';
@@ -125,7 +125,7 @@ export class Cleanup {
   ): Promise<void> {
     const { environment, sessions } = this.#calls;
     const attempt = async (): Promise<void> => {
-      if (!this.#gate.tryEnter()) await this.#gate.wait(NO_DEADLINE);
+      if (!this.#gate.tryEnter()) await this.#gate.wait(fixedDeadline(environment, Infinity));
       try {
         await work();
       } catch (error) {
@@ -141,7 +141,10 @@ export class Cleanup {
     await this.work.add(retrying).catch(() => undefined);
   }
 
+  /** It is a default timeout, so that a release keeps its place behind a backlog of writes. */
   #deadline(): CallDeadline {
-    return { deadlineMs: this.#calls.environment.now() + TIMEOUT_MS, signal: this.closed.signal };
+    const settings = { requestTimeoutMs: TIMEOUT_MS, maxRequestTimeoutMs: TIMEOUT_MS };
+    const client = { environment: this.#calls.environment, settings };
+    return deadlineIn(client, undefined, undefined, this.closed.signal);
   }
 }

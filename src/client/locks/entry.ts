@@ -16,10 +16,9 @@ export type Stage =
   | 'waiting' // It is in the queue.
   | 'holding'
   | 'lost' // Its program may still act as the holder.
-  | 'notified' // A put or a leadership whose program knows of the loss.
+  | 'notified' // Its program knows of the loss, or has had the time to.
   | 'ending' // It asks for the release.
-  | 'releasing'
-  | 'kept'; // Its release has failed, and can be repeated.
+  | 'releasing';
 
 /** An error, or what this client has done: released the lock, or got it with a larger token. */
 export type Loss = HoldfastError | 'released' | 'replaced';
@@ -39,8 +38,7 @@ export interface User {
 /** The latest queue entry that the cluster has reported. */
 export interface Grant {
   readonly token: FencingToken;
-  /** After a failed release it is `kept`, until a caller asks for the release again. */
-  phase: 'queued' | 'held' | 'kept' | 'gone';
+  phase: 'queued' | 'held' | 'gone';
   /** Whether another client has taken it, and so releases it. */
   isBorrowed: boolean;
   delayMs: number;
@@ -80,19 +78,27 @@ export function isFenced({ kind, stage }: User): boolean {
   return kind !== 'timer' && (stage === 'holding' || stage === 'lost' || stage === 'notified');
 }
 
+/**
+ * Whether the user keeps the callers that name no session from the entry. A lost hold does, since
+ * its late write would carry the next caller's token.
+ */
+export function hasTurn(user: User): boolean {
+  return isFenced(user) || isPutInDoubt(user);
+}
+
 export function isRunning(user: User): boolean {
   return user.kind === 'function' && isFenced(user);
 }
 
 export function isHeld({ grant }: Entry): boolean {
-  return grant?.phase === 'held' || grant?.phase === 'kept';
+  return grant?.phase === 'held';
 }
 
 /** Returns the token whose loss must be watched, if any. A put has no signal to abort. */
 export function watched({ life, users }: Entry): FencingToken | undefined {
   if (life !== 'live') return undefined;
   for (const { kind, stage, token } of users) {
-    if (kind !== 'put' && (stage === 'holding' || stage === 'kept')) return token;
+    if (kind !== 'put' && stage === 'holding') return token;
   }
   return undefined;
 }
@@ -106,7 +112,7 @@ export function fenceOf({ users }: Entry, takesLock = false): User | undefined {
   let inDoubt: User | undefined;
   for (const user of users) {
     if (takesLock && user.kind === 'put' && user.stage === 'notified') continue;
-    if (!isFenced(user) && !isPutInDoubt(user)) continue;
+    if (!hasTurn(user)) continue;
     if (user.token === ANY_TOKEN) inDoubt = user;
     else if (oldest === undefined || user.token < oldest.token) oldest = user;
     else if (user.token === oldest.token && user.stage === 'holding') oldest = user;

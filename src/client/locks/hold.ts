@@ -1,11 +1,12 @@
 /** The handle of one caller's hold, and the release that a caller awaits. */
 import { HoldfastError, supports } from '../../base/index.ts';
-import type { FencingToken, LockMode } from '../../registry/schema/index.ts';
+import type { FencingToken, LockMode, LockTerms } from '../../registry/schema/index.ts';
 import { abortDetached, checkOnRead } from '../../system/index.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { Lock } from '../api/locks.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
 import { asUnknown } from '../link/errors.ts';
+import { pause } from '../time/waiting.ts';
 import { textOf } from '../values/records.ts';
 import type { Kind, Loss } from './entry.ts';
 import { errorOf, isOver, sessionLost } from './lock-errors.ts';
@@ -23,25 +24,40 @@ export class Hold implements Lock {
   readonly #entry: EntryDriver;
   readonly #caller: Caller;
   readonly #kind: Kind;
+  readonly #terms: LockTerms;
   #controller: AbortController | undefined = undefined;
   #loss: Loss | undefined = undefined;
-  /** Whether an earlier `unlock` had an unknown outcome, and so may have released the lock. */
-  #mayBeReleased = false;
+  /** Whether an `unlock` has failed. The release has then gone on in the background. */
+  #hasFailed = false;
   #released: Promise<void> | undefined = undefined;
 
-  constructor(entry: EntryDriver, caller: Caller, kind: Kind, token: FencingToken, mode: LockMode) {
+  constructor(
+    entry: EntryDriver,
+    caller: Caller,
+    kind: Kind,
+    token: FencingToken,
+    terms: LockTerms,
+  ) {
     this.name = textOf(entry.name);
     this.session = entry.home.id;
     this.token = token;
-    this.mode = mode;
+    this.mode = terms.mode;
+    this.#terms = terms;
     this.#entry = entry;
     this.#caller = caller;
     this.#kind = kind;
-    caller.onLoss = (loss) => this.#lose(loss);
+    caller.onLoss = (loss) => {
+      this.#lose(loss);
+      if (kind === 'acquire') void this.#outliveLoss();
+    };
   }
 
   get entry(): EntryDriver {
     return this.#entry;
+  }
+
+  get terms(): LockTerms {
+    return this.#terms;
   }
 
   get caller(): Caller {
@@ -70,8 +86,13 @@ export class Hold implements Lock {
     return this.#entry.revision > this.token;
   }
 
-  /** Whether `unlock` has been called, and has not failed. */
+  /** Whether `unlock` has been called. */
   get isEnded(): boolean {
+    return this.#released !== undefined || this.#hasFailed;
+  }
+
+  /** Whether `unlock` has been called, and has not failed. */
+  get isReleased(): boolean {
     return this.#released !== undefined;
   }
 
@@ -94,19 +115,24 @@ export class Hold implements Lock {
   }
 
   /** Feeds the entry an event about this hold. */
-  report(type: 'leave' | 'notified' | 'failed'): void {
-    this.#entry.feed({ type, caller: this.#caller, token: this.token, mayArrive: false });
+  report(type: 'leave' | 'notified'): void {
+    this.#entry.feed({ type, caller: this.#caller, token: this.token });
   }
 
-  /** Ends the hold, and releases the lock if it was the last. Can be repeated after a failure. */
+  /** Aborts the signal of a hold that is about to end. */
+  abort(reason: HoldfastError): void {
+    this.#lose(reason);
+  }
+
+  /** Ends the hold, and releases the lock if it was the last. A repeat is harmless. */
   unlock(options?: CallOptions): Promise<void> {
     return invalidOptions(options) ?? (this.#released ??= this.#end(options));
   }
 
-  /** Ends the hold. A release that fails goes on in the background, and its error is returned. */
+  /** Like `unlock`, but returns the error. */
   async dispose(): Promise<unknown> {
     const isLost = this.#entry.home.opened?.isLive === false;
-    const releasing = this.unlock().catch((error: unknown) => (this.report('leave'), error));
+    const releasing = this.unlock().catch((error: unknown) => error);
     return isLost ? undefined : await releasing;
   }
 
@@ -117,6 +143,8 @@ export class Hold implements Lock {
   async #end(options: CallOptions | undefined): Promise<void> {
     const { home, name } = this.#entry;
     const acting = home.opened ?? { ...NO_SESSION, session: home.id };
+    this.#caller.onEnd?.();
+    this.#caller.onOver?.();
     try {
       if (this.closesSession) return await this.#closeSession(options);
       // After a loss, later calls may share the token in another record.
@@ -125,8 +153,8 @@ export class Hold implements Lock {
       if (isLast) await release(entry, this, options, acting);
     } catch (error) {
       this.#released = undefined;
-      if (isOver(error) && this.#mayBeReleased) return;
-      this.#mayBeReleased ||= error instanceof HoldfastError && error.outcome === 'unknown';
+      if (isOver(error) && this.#hasFailed) return;
+      this.#hasFailed ||= !isOver(error);
       if (isOver(error) && this.#kind !== 'function') this.#lose(error);
       throw error;
     }
@@ -149,8 +177,17 @@ export class Hold implements Lock {
     }
   }
 
+  /** A holder need not unlock what it has lost. Its session then ends a TTL later. */
+  async #outliveLoss(): Promise<void> {
+    const { opened, locks } = this.#entry.home;
+    if (locks.closing.signal.aborted) return;
+    await pause(opened!.ttlMs, locks.calls.environment, opened!.ended);
+    if (opened!.isLive) this.report('notified');
+  }
+
   #lose(loss: Loss): void {
     this.#loss ??= loss;
+    this.#caller.onOver?.();
     if (this.#controller === undefined) return;
     const isOfSession = loss === this.#entry.home.opened?.endError;
     abortDetached(this.#controller, (isOfSession ? sessionLost : errorOf)(loss, this.name));
@@ -168,6 +205,7 @@ export async function release(
   const { calls, cleanup } = home.locks;
   const command = { type: 'unlock', name, session: home.id, token } as const;
   const deadline = calls.deadline(options);
+  // A release that could take effect after a later request is repeated in any session.
   let mayArrive = false;
   const send = (session: ActingSession): Promise<unknown> =>
     calls.proposeAs(command, session, deadline, false, (attempt) => {
@@ -187,7 +225,7 @@ export async function release(
     // The end of the registry's own session says nothing about a lock in another one.
     const isGone = isOver(reason) && (acting !== undefined || reason.code === 'not-held');
     if (isGone) entry.feed({ type: 'gone', caller, token, reason });
-    else entry.feed({ type: 'failed', caller, token, mayArrive });
+    else entry.feed({ type: 'failed', caller, token, isOurs: mayArrive || !!home.opened });
     throw reason;
   } finally {
     if (acting !== undefined) entry.giveBack(token);

@@ -7,14 +7,15 @@ import type { LockRef } from '../api/keys.ts';
 import type { AcquireOptions, Lock, LockOptions, WithLockOptions } from '../api/locks.ts';
 import type { SessionRef } from '../api/sessions.ts';
 import { type ActingSession, NO_SESSION, type OpenedWithLock } from '../calls/acting-session.ts';
+import type { WaitingCall } from '../calls/drain.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import type { PutCommand } from '../keys/key-writes.ts';
 import { registryClosed } from '../link/errors.ts';
 import { ClientSession } from '../sessions/client-session.ts';
 import { MAX_LABEL_LENGTH } from '../sessions/session-choice.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { fixedDeadline, type CallDeadline } from '../time/call-deadline.ts';
 import type { PendingWork } from '../time/pending-work.ts';
-import { settledWithin } from '../time/waiting.ts';
+import { settledWithin, type WaitEnd } from '../time/waiting.ts';
 import { string, wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeKey, textOf } from '../values/records.ts';
@@ -25,9 +26,11 @@ import { errorOf, isOver, lostInFunction } from './lock-errors.ts';
 import { lockList, type LockBody } from './lock-list.ts';
 import { lockRequest, type LockRequest } from './lock-values.ts';
 import { Locks } from './locks.ts';
-import { ownHold } from './own-hold.ts';
+import { LongWaits } from './long-waits.ts';
+import { Nesting, runUnder } from './nesting.ts';
+import { OwnHolds } from './own-hold.ts';
 import { Attempt, deadlineOf, lockCommand } from './requests.ts';
-import { type LockMistakes, type Origin, TRACKS_CALLS, Warnings } from './warnings.ts';
+import { type LockMistakes, type Origin, Warnings } from './warnings.ts';
 
 /** How long a call waits for the cluster after its function has ended, or after it has failed. */
 const RELEASE_MS = 500;
@@ -48,6 +51,9 @@ export class LockCalls {
   readonly #locks: Locks;
   readonly #work: PendingWork;
   readonly #warnings: Warnings;
+  readonly #longWaits: LongWaits;
+  readonly #nesting: Nesting;
+  readonly #ownHolds: OwnHolds;
   /** Admits the calls that open a session for their lock. */
   readonly #openings: CallGate;
   #isClosed = false;
@@ -57,6 +63,9 @@ export class LockCalls {
     this.#locks = new Locks(calls);
     this.#work = this.#locks.cleanup.work;
     this.#warnings = new Warnings(this.#locks);
+    this.#longWaits = new LongWaits(this.#locks);
+    this.#nesting = new Nesting(this.#locks);
+    this.#ownHolds = new OwnHolds(this.#locks);
     this.#openings = new CallGate(calls.environment, SESSION_WINDOW, () =>
       calls.outage.rejection('timeout', 'request for the lock'),
     );
@@ -67,10 +76,66 @@ export class LockCalls {
     knownOptions('lock', options);
     const key = encodeKey(name, 'name');
     const origin = this.#warnings.origin();
-    const hold = await this.#holdIn(key, 'lock', lockRequest(options), origin);
+    const request = lockRequest(this.#calls, options);
+    const nested = this.#nesting.check([key], request);
+    if (nested !== undefined) await nested;
+    if (options.session !== undefined) return await this.#lockIn(key, request, origin);
+    const { functions } = this.#calls;
+    const waiting = functions.beginWait();
+    try {
+      const hold = await this.#lockAlone(key, request, origin);
+      if (!this.#mayBegin(waiting, origin)) {
+        await this.#giveUp([hold]);
+        throw registryClosed();
+      }
+      if (hold.lossError === undefined) this.#countUntilOver(hold);
+      return hold;
+    } finally {
+      functions.endWait(waiting);
+    }
+  }
+
+  /** Takes a lock in the session of the request's options, or else in the registry's own. */
+  async #lockIn(name: ByteString, request: LockRequest, origin: Origin): Promise<Hold> {
+    const hold = await this.#holdIn(name, 'lock', request, origin);
     hold.caller.handle = hold;
-    this.#warnings.locked(hold, options, origin);
+    this.#warnings.locked(hold, origin);
     return hold;
+  }
+
+  /** Takes a lock for a caller that names no session, and so shares its hold with no other. */
+  #lockAlone(name: ByteString, request: LockRequest, origin: Origin): Promise<Hold> {
+    if (request.terms.mode === 'exclusive') {
+      const queued = (end: WaitEnd): string => this.#queued(name, request, origin, end);
+      return this.#locks.turns.take(name, request, queued, (one) =>
+        this.#lockIn(name, one, origin),
+      );
+    }
+    return this.hold(name, 'acquire', request).then((share) => {
+      this.#ownHolds.addShare(share);
+      return share;
+    });
+  }
+
+  /** Called when a call has to wait for its lock. Returns a hint for its `lock-timeout`. */
+  #queued(name: ByteString, request: LockRequest, { outer }: Origin, end: WaitEnd): string {
+    const hint = this.#nesting.limit(name, request, outer, end);
+    if (hint === undefined && !request.isSilent) this.#longWaits.watch(name, end);
+    return hint ?? '';
+  }
+
+  /** Late in a shutdown, only a call that is nested in a running function gets its lock. */
+  #mayBegin(waiting: WaitingCall, { outer }: Origin): boolean {
+    return this.#calls.functions.admits(waiting) || outer.some(({ isEnded }) => !isEnded);
+  }
+
+  /** Makes a shutdown wait for the holder's `unlock`. */
+  #countUntilOver({ name, caller }: Hold): void {
+    const { functions } = this.#calls;
+    const description = `the holder of lock '${name}'`;
+    const counted = { description, fields: { lock: name }, mayBeKept: true };
+    functions.add(counted);
+    caller.onOver = () => functions.delete(counted);
   }
 
   mistakes(): LockMistakes {
@@ -81,7 +146,7 @@ export class LockCalls {
   rejection(names: Key | readonly Key[], options: WithLockOptions): Promise<never> | undefined {
     if (!this.#openings.isOverloaded) return undefined;
     try {
-      const request = lockRequest(options);
+      const request = lockRequest(this.#calls, options);
       const isBusy = this.#locks.busy.concerns(lockList(names).names[0]!, request);
       if (isBusy || options.session !== undefined) return undefined;
       return this.#openings.rejection(deadlineOf(this.#calls, request));
@@ -92,7 +157,11 @@ export class LockCalls {
 
   async acquire(name: Key, options: AcquireOptions): Promise<Lock> {
     knownOptions('acquire', options);
-    const hold = await this.hold(encodeKey(name, 'name'), 'acquire', lockRequest(options));
+    const key = encodeKey(name, 'name');
+    const request = lockRequest(this.#calls, options);
+    const nested = this.#nesting.check([key], request);
+    if (nested !== undefined) await nested;
+    const hold = await this.hold(key, 'acquire', request);
     // Reading the signal starts its watch. It is an own property, for `{ ...lock }`.
     return Object.defineProperty(hold, 'signal', { value: hold.signal, enumerable: true });
   }
@@ -113,12 +182,12 @@ export class LockCalls {
     const waiting = functions.beginWait();
     let holds: Hold[];
     try {
-      holds = await this.#holdAll(list.names, lockRequest(options), origin);
+      holds = await this.#holdAll(list.names, lockRequest(this.#calls, options), origin);
     } finally {
       functions.endWait(waiting);
     }
     const held = list.held(holds);
-    const mayBegin = functions.admits(waiting) || origin.outer.some(({ isEnded }) => !isEnded);
+    const mayBegin = this.#mayBegin(waiting, origin);
     const loss = holds.find(({ lossError }) => lossError !== undefined)?.lossError;
     if (loss !== undefined || !mayBegin) {
       await this.#giveUp(holds);
@@ -128,10 +197,11 @@ export class LockCalls {
     const begunAtMs = environment.now();
     const lock = holds.map(({ name }) => name).join(', ');
     const description = `the function under lock '${lock}'`;
-    const counted = { description, fields: { lock }, session: held.session };
+    const counted = { description, fields: { lock }, session: held.session, tracksCalls: true };
     // The function may close the client before its first `await`, so it is counted first.
-    functions.add(counted, TRACKS_CALLS);
-    const running = (async () => await this.#warnings.run(holds, origin, call))();
+    functions.add(counted);
+    for (const hold of holds) this.#warnings.begin(hold, origin);
+    const running = runUnder(holds, call);
     const beganBlocking = environment.now() - begunAtMs >= BLOCKING_MS;
     let failure: unknown;
     try {
@@ -157,6 +227,8 @@ export class LockCalls {
   ): Promise<Hold[]> {
     const { environment } = this.#calls;
     const sinceMs = environment.now();
+    const nested = this.#nesting.check(names, request);
+    if (nested !== undefined) await nested;
     const first = await this.hold(names[0]!, 'function', request);
     const session = first.entry.home.opened ?? first.session;
     const holds = [first];
@@ -195,7 +267,7 @@ export class LockCalls {
   async #endAfterFunction(hold: Hold, wasBlocked: boolean, failure: unknown): Promise<void> {
     const { environment } = this.#calls;
     const { cleanup, closing } = this.#locks;
-    const deadline = { deadlineMs: environment.now() + RELEASE_MS, signal: closing.signal };
+    const deadline = fixedDeadline(environment, RELEASE_MS, closing.signal);
     let loss = hold.lossError;
     if (wasBlocked && loss === undefined && !hold.isProvedByRelease) {
       loss = await cleanup.readLoss(hold.entry.place(hold.token), deadline);
@@ -204,8 +276,7 @@ export class LockCalls {
     const reliedUntilMs = hold.closesSession ? hold.entry.home.opened!.deadlineMs : -Infinity;
     let error: unknown;
     const released = hold.dispose().then((reason) => (error = reason));
-    const leftMs = Math.max(0, deadline.deadlineMs - environment.now());
-    await settledWithin(released, leftMs, environment);
+    await settledWithin(released, deadline.leftMs(), environment);
     if (isOver(error) && error.outcome === 'not-applied') {
       const isProof = error.code === 'not-held' || environment.now() < reliedUntilMs;
       if (isProof || wasBlocked) loss ??= error;
@@ -239,7 +310,7 @@ export class LockCalls {
   ): Promise<Hold> {
     if (this.#locks.closing.signal.aborted) throw registryClosed();
     return this.#attempt(name, session, deadlineOf(this.#calls, request), (attempt) =>
-      attempt.lock(kind, request, (end) => this.#warnings.queued(name, request, origin, end)),
+      attempt.lock(kind, request, (end) => this.#queued(name, request, origin, end)),
     );
   }
 
@@ -250,17 +321,16 @@ export class LockCalls {
     label = `lock ${textOf(name)}`,
   ): Promise<Hold> {
     const origin = this.#warnings.origin();
-    let deadline = deadlineOf(this.#calls, request);
-    let { timeoutMs } = request;
-    if (!this.#openings.tryEnter()) {
-      deadline = await this.#openings.wait(deadline, timeoutMs === undefined);
-      timeoutMs = Math.max(1, Math.ceil(deadline.deadlineMs - this.#calls.environment.now()));
-    }
+    const deadline = deadlineOf(this.#calls, request);
+    const openings = this.#openings;
+    const sentAtMs = openings.tryEnter() ? undefined : await openings.wait(deadline, true);
     let opened: OpenedWithLock;
     try {
-      opened = await this.#openWithLock(name, request, label, timeoutMs);
+      // The window of writes must not count the wait for this window as the time of a response.
+      const rest = sentAtMs === undefined ? deadline : deadline.part();
+      opened = await this.#openWithLock(name, request, label, rest);
     } finally {
-      this.#openings.leave(deadline);
+      openings.leave(deadline, sentAtMs);
     }
     const { session, first } = opened;
     try {
@@ -277,26 +347,21 @@ export class LockCalls {
     name: ByteString,
     request: LockRequest,
     label: string,
-    timeout: number | undefined,
+    deadline: CallDeadline,
   ): Promise<OpenedWithLock> {
     if (this.#locks.closing.signal.aborted) throw registryClosed();
-    const { ttl, signal }: WithLockOptions = request.options;
-    const options = {
-      label: label.slice(0, MAX_LABEL_LENGTH),
-      ...(ttl === undefined ? {} : { ttl }),
-      ...(timeout === undefined ? {} : { timeout }),
-      ...(signal === undefined ? {} : { signal }),
-    };
+    const { ttl }: WithLockOptions = request.options;
+    const options = { label: label.slice(0, MAX_LABEL_LENGTH), ...(ttl !== undefined && { ttl }) };
     const command = lockCommand(name, request, NEWEST_LEVEL);
-    return this.#calls.sessions.openWithLock(options, command, (undo, ttlMs) =>
+    return this.#calls.sessions.openWithLock(options, command, deadline, (undo, ttlMs) =>
       this.cleanUp(this.#locks.cleanup.untilExpired(NO_SESSION.session, ttlMs, undo)),
     );
   }
 
   /** Takes the lock by which updates take turns. */
   takeTurn(name: ByteString, wait: number, ttl: number): Promise<Hold> {
-    const request = lockRequest({ wait, timeout: wait, ttl });
-    return this.hold(name, 'acquire', { ...request, isCandidate: true });
+    const request = lockRequest(this.#calls, { wait, timeout: wait, ttl });
+    return this.hold(name, 'acquire', { ...request, isSilent: true });
   }
 
   /** Awaits the cleanup after a failed call. Without a timely response, that goes on unawaited. */
@@ -312,8 +377,13 @@ export class LockCalls {
   put(command: PutCommand, ref: SessionRef | undefined, deadline: CallDeadline): Promise<Applied> {
     // `close` would not wait for its result, and so not release its lock.
     if (this.#isClosed) throw registryClosed();
-    const put = this.#attempt(command.key, ref, deadline, (one) => one.put(command, deadline));
-    return put.catch((error: unknown) => this.fences.rejected(command, ref, error));
+    const send = (fenced: PutCommand): Promise<Applied> =>
+      this.#attempt(command.key, ref, deadline, (one) => one.put(fenced, deadline, !ref));
+    // Nobody has a fence while the turn is free.
+    if (ref === undefined) return this.#locks.turns.tryNow(command.key, () => send(command));
+    const fenced = this.fences.ofKey(command, ref);
+    if (fenced instanceof Promise) return fenced;
+    return send(fenced).catch((error: unknown) => this.fences.rejected(fenced, ref, error));
   }
 
   #attempt<T>(
@@ -330,7 +400,7 @@ export class LockCalls {
   }
 
   async unlockOwn(name: Key): Promise<void> {
-    await this.unlock(name, ownHold(this.#locks, encodeKey(name, 'name')));
+    await this.#ownHolds.end(encodeKey(name, 'name'), (lock) => this.unlock(name, lock));
   }
 
   /** Ends the hold of a handle, or else the holds that have this session and token. */
@@ -340,7 +410,7 @@ export class LockCalls {
     const token = wholeNumber(lock.token, 'token') as FencingToken;
     this.#calls.deadline(options, 'call');
     if (lock instanceof Hold && lock.entry.home.locks === this.#locks && lock.entry.name === key) {
-      if (!lock.isEnded) return await lock.unlock(options);
+      if (!lock.isReleased) return await lock.unlock(options);
       await lock.unlock(options);
       const text = `this acquisition of lock '${lock.name}' was released already`;
       throw new HoldfastError('not-held', text);

@@ -41,3 +41,8 @@ export function fencedError(loss: Loss, name: string): HoldfastError {
   const code = cause.code === 'session-expired' ? cause.code : 'not-held';
   return new HoldfastError(code, `${text}: ${remedy} (${cause.message})`, { cause });
 }
+
+export function takesNoFunction(call: string): HoldfastError {
+  const remedy = 'to run one under the lock, call withLock(name, options, fn)';
+  return new HoldfastError('invalid-argument', `${call} takes no function: ${remedy}`);
+}

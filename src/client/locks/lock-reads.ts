@@ -5,14 +5,13 @@ import {
   type ByteString,
   type FencingToken,
   type LockInfo,
-  type LockQueueEntry,
-  type PastQuery,
+  type LockQueueEntry as StoredEntry,
   type Revision,
   type SessionId,
 } from '../../registry/schema/index.ts';
 import type { Key } from '../api/common.ts';
 import type { GetOptions, ReadOptions } from '../api/keys.ts';
-import type { LockPlace, LocksOptions, LocksPage } from '../api/locks.ts';
+import type { LockDetails, LockQueueEntry, LocksOptions, LocksPage } from '../api/locks.ts';
 import { limited, queryLimit } from '../calls/reads.ts';
 import { resultOf, type QueryResult } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
@@ -25,17 +24,40 @@ import { lockDetails, lockPlace } from './lock-values.ts';
 /** See `Registry.locks`. */
 export async function listLocks(calls: RegistryCalls, options: LocksOptions): Promise<LocksPage> {
   const deadline = calls.deadline(options, 'locks');
-  const range = { ...pageRange(options), limit: queryLimit(options.limit) };
+  const { start, end } = pageRange(options);
+  const limit = queryLimit(options.limit);
   const asked = revisionIn(options);
-  const { locks, revision, more, time } =
-    asked === 0
-      ? resultOf(
-          await calls.query({ type: 'locks', ...range }, consistencyOf(options), deadline),
-          'locks',
-        )
-      : await locksAt(calls, { ...range, revision: asked }, options, deadline);
-  const page = limited(options.limit, locks, more);
-  return { locks: page.items.map((info) => lockDetails(info, time)), revision, more: page.more };
+  const found: LockDetails[] = [];
+  const read = async (from: ByteString): Promise<LocksResponse> => {
+    const range = { start: from, end, limit: limit === 0 ? 0 : limit - found.length };
+    if (asked !== 0) {
+      const query = { type: 'pastLocks', ...range, revision: asked } as const;
+      const past = resultOf(await reader(calls, options, deadline)(query), 'pastLocks');
+      return { ...past, revision: asked };
+    }
+    const query = { type: 'locks', ...range } as const;
+    const latest = resultOf(await calls.query(query, consistencyOf(options), deadline), 'locks');
+    const last = latest.locks.at(-1);
+    return { ...latest, next: latest.more && last ? `${last.name}\0` : undefined };
+  };
+  let response = await read(start);
+  const { revision } = response;
+  for (;;) {
+    const { locks, time, next } = response;
+    for (const info of locks) found.push(lockDetails(info, time));
+    if (next === undefined || (limit !== 0 && found.length >= limit)) break;
+    response = await read(next);
+  }
+  const page = limited(options.limit, found, response.next !== undefined);
+  return { locks: page.items, revision, more: page.more };
+}
+
+interface LocksResponse {
+  readonly locks: readonly LockInfo[];
+  readonly revision: Revision;
+  readonly time: number;
+  /** The name at which the list continues. */
+  readonly next: ByteString | undefined;
 }
 
 /** See `Registry.lockQueue`. */
@@ -43,7 +65,7 @@ export async function lockQueue(
   calls: RegistryCalls,
   name: Key,
   options: GetOptions,
-): Promise<readonly LockPlace[]> {
+): Promise<readonly LockQueueEntry[]> {
   const key = encodeKey(name, 'name');
   const deadline = calls.deadline(options, 'readAt');
   const revision = revisionIn(options);
@@ -68,7 +90,7 @@ export async function queuedToken(
 
 /** A lock's queue, read in pages. It may contain sessions that left the queue during the read. */
 interface WholeQueue {
-  readonly queue: readonly LockQueueEntry[];
+  readonly queue: readonly StoredEntry[];
   /** Cluster time of the first page, in ms. */
   readonly time: number;
   /** The revision of the first page. Changes to the queue during the read have later revisions. */
@@ -97,26 +119,6 @@ async function readWholeQueue(read: (after: number) => Promise<QueryResult>): Pr
     for (const queueEntry of page.queue) queue.push(queueEntry);
   }
   return { queue, time, revision };
-}
-
-/** Reads one page of the locks that were held at a revision. */
-async function locksAt(
-  calls: RegistryCalls,
-  range: Pick<Extract<PastQuery, { type: 'pastLocks' }>, 'start' | 'end' | 'limit' | 'revision'>,
-  options: ReadOptions,
-  deadline: CallDeadline,
-): Promise<{ locks: readonly LockInfo[]; revision: Revision; time: number; more: boolean }> {
-  const read = reader(calls, options, deadline);
-  let { start } = range;
-  for (;;) {
-    const result = resultOf(await read({ ...range, type: 'pastLocks', start }), 'pastLocks');
-    const { locks, time, next } = result;
-    // Keep reading after an empty page: a node may scan many names without finding a held lock.
-    if (locks.length > 0 || next === undefined) {
-      return { locks, revision: range.revision, time, more: next !== undefined };
-    }
-    start = next;
-  }
 }
 
 /** Reads all entries of a lock's queue at a revision. `time` is the time of that revision. */

@@ -1,13 +1,19 @@
 /** Converts lock options and details between the public types and the registry's. */
 import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
-import type { LockInfo, LockQueueEntry, LockTerms } from '../../registry/schema/index.ts';
+import type {
+  LockInfo,
+  LockQueueEntry as StoredEntry,
+  LockTerms,
+} from '../../registry/schema/index.ts';
 import { parseDuration, parseTtl, show, wholeNumber } from '../values/arguments.ts';
 import { callTimeoutMs } from '../values/option-names.ts';
 import { encodeMetadata, lockRef, textOf } from '../values/records.ts';
 import type { CallOptions } from '../api/common.ts';
-import type { LockDetails, LockOptions, LockPlace, WithLockOptions } from '../api/locks.ts';
+import type { LockDetails, LockOptions, LockQueueEntry, WithLockOptions } from '../api/locks.ts';
 import { withReadableJson } from '../values/readable-json.ts';
 import type { OpenedWithLock } from '../calls/acting-session.ts';
+import { deadlineIn, type CallDeadline } from '../time/call-deadline.ts';
+import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 function termsOf(options: LockOptions): LockTerms {
   const { mode, limit, permits, lockDelay } = options;
@@ -30,7 +36,7 @@ function invalid(message: string): HoldfastError {
 }
 
 /** Converts a lock queue entry. `time` is the cluster time of the response. */
-export function lockPlace(entry: LockQueueEntry, time: number): LockPlace {
+export function lockPlace(entry: StoredEntry, time: number): LockQueueEntry {
   const { terms, held, delayed, metadata, since, remainingMs } = entry;
   return withReadableJson({
     ...lockRef(entry),
@@ -40,7 +46,7 @@ export function lockPlace(entry: LockQueueEntry, time: number): LockPlace {
     delayed,
     // Copied, because the decoded bytes are a view into the whole received message.
     metadata: new Uint8Array(metadata),
-    since,
+    sinceClusterTime: since,
     ageMs: Math.max(0, time - since),
     remainingMs,
   });
@@ -74,27 +80,30 @@ export interface LockRequest {
   readonly waitMs: number | undefined;
   /** The timeout of each request; undefined for the client's default. */
   readonly timeoutMs: number | undefined;
-  /** The part of `waitMs` that the earlier locks of a list have taken. */
+  /** Set if `timeout` limits the whole call, as it does without `wait`. */
+  readonly deadline: CallDeadline | undefined;
+  /** The part of `waitMs` that has passed in this client, or for the earlier locks of a list. */
   readonly waitedMs?: number;
-  /** Set where waiting is normal: in an election, and for the turn of an update. */
-  readonly isCandidate?: boolean;
+  /** Whether the wait is neither counted nor warned of, as in an election, where it is normal. */
+  readonly isSilent?: boolean;
 }
 
 /** @throws HoldfastError `invalid-argument` for invalid options */
-export function lockRequest(options: WithLockOptions): LockRequest {
+export function lockRequest(calls: RegistryCalls, options: WithLockOptions): LockRequest {
   // Beside `session` the TTL has no effect, so only its type is checked.
   const ttl = options.ttl ?? 0;
   if (typeof ttl !== 'number') parseTtl(ttl);
-  const waitMs = waitOf(options);
   const metadata = encodeMetadata(options.metadata);
   const terms = termsOf(options);
   const { timeout } = options;
   const timeoutMs = timeout === undefined ? undefined : parseDuration(timeout, 'timeout');
-  return { options, terms, metadata, waitMs, timeoutMs };
+  const isWhole = timeoutMs !== undefined && options.wait === undefined;
+  const deadline = isWhole ? deadlineIn(calls, timeoutMs, options.signal) : undefined;
+  return { options, terms, metadata, waitMs: waitOf(options, timeoutMs), timeoutMs, deadline };
 }
 
-function waitOf(options: LockOptions): number | undefined {
-  if (options.wait === undefined) return undefined;
+export function waitOf(options: LockOptions, timeoutMs?: number): number | undefined {
+  if (options.wait === undefined) return options.try === true ? undefined : timeoutMs;
   if (options.try === true) {
     throw new HoldfastError('invalid-argument', 'a lock takes try or wait, not both');
   }

@@ -6,6 +6,7 @@ import { pause, type WaitEnd } from '../time/waiting.ts';
 import { resultOf, type QueryResult, unexpectedResult } from '../calls/results.ts';
 import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
+import { fixedDeadline } from '../time/call-deadline.ts';
 
 /** Whether a queue entry held the lock at a revision. */
 interface QueueEntryState {
@@ -103,7 +104,7 @@ export async function queryQueueEntry(
   const { environment } = calls;
   const query = { type: 'lockPlace', ...queueEntry } as const;
   const ask = (): Promise<QueryResult> => {
-    const deadline = { deadlineMs: environment.now() + QUERY_TIMEOUT_MS, signal: end.signal };
+    const deadline = fixedDeadline(environment, QUERY_TIMEOUT_MS, end.signal);
     return calls.query(query, 'linearizable', deadline);
   };
   return resultOf(await retryWithBackoff(ask, environment, end.signal), 'lockPlace');

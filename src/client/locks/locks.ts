@@ -15,9 +15,10 @@ import { Cleanup } from './cleanup.ts';
 import { EMPTY, type Entry, isFenced, isHeld, type Loss, watched } from './entry.ts';
 import { isOver, unwatchable } from './lock-errors.ts';
 import { LossWatch, LossWatches } from './loss-watch.ts';
-import { NameTable } from './name-table.ts';
+import { TransientMap } from '../calls/transient-map.ts';
 import { sessionEnd } from './session-end.ts';
 import { type Event, step } from './transitions.ts';
+import { Turns } from './turns.ts';
 
 /** The most lost locks that stay fenced although their callers never end their holds. */
 const MAX_LOST = 65_536;
@@ -26,8 +27,12 @@ const SWEEP_STEP = 64;
 
 /** Receives the effects for one call. It is a class for the same reason as `Alarm`. */
 export class Caller {
-  onTurn?: (() => void) | undefined;
+  onDue?: (() => void) | undefined;
   onLoss?: ((loss: Loss) => void) | undefined;
+  /** Called at `unlock`, also of a lost hold. */
+  onEnd?: (() => void) | undefined;
+  /** Called at `unlock`, and already at the loss of the hold. */
+  onOver?: (() => void) | undefined;
   /** Set only for a call of `lock`, whose hold `unlock(name)` may end. */
   handle?: LockRef | undefined;
   /** Counts the functions of `withLock` and the holds of `lock` from 1, as they begin. */
@@ -40,6 +45,7 @@ export class Locks {
   readonly busy: BusyLocks;
   readonly cleanup: Cleanup;
   readonly watches: LossWatches;
+  readonly turns: Turns = new Turns(this);
   readonly sessions: Map<number, SessionLocks> = new Map();
   /** The registry's own session, after those former ones that still have fences. */
   readonly own: Set<SessionLocks> = new Set();
@@ -96,7 +102,7 @@ export class SessionLocks {
   readonly id: QueueEntryRef['session'];
   /** Undefined for a session of another client. */
   readonly opened: ClientSession | undefined;
-  readonly entries: NameTable<EntryDriver> = new NameTable();
+  readonly entries: TransientMap<ByteString, EntryDriver> = new TransientMap();
   /** The lock for which the session was opened, from its grant on. */
   purpose: { readonly name: ByteString; wasLost: boolean } | undefined = undefined;
   /** What the end of the session means for its entries. */
@@ -176,8 +182,7 @@ export class EntryDriver {
     const { entry, effects } = step(this.state, event);
     const { home, name } = this;
     this.state = entry;
-    const isUsed = entry.users.length > 0 || entry.grant?.phase === 'kept';
-    if (!isUsed && home.entries.get(name) === this) {
+    if (entry.users.length === 0 && home.entries.get(name) === this) {
       home.entries.delete(name);
       home.dropIfUnused();
     }
@@ -185,14 +190,15 @@ export class EntryDriver {
     for (const { type, user } of effects) {
       const caller = user.caller as Caller;
       if (type === 'abort') caller.onLoss?.(user.loss ?? 'released');
-      else if (type === 'startTimer') void this.#waitOutLoss(caller, user.token);
+      else if (type === 'startTimer') void this.#waitOutLoss(caller);
       else if (user.kind === 'cleanup') void this.#cleanUp(caller, user.token);
       else if ('caller' in event && caller === event.caller) isDue = true;
-      else caller.onTurn?.();
+      else caller.onDue?.();
     }
     const token = watched(this.state);
     if (token !== this.watch?.place.token) this.#watch(token);
     if (home.purpose !== undefined && event.type !== 'over') home.endIfUnused();
+    if (home.opened?.isOwn === true) home.locks.turns.passOn(name);
     return isDue;
   }
 
@@ -225,14 +231,14 @@ export class EntryDriver {
   }
 
   /** Keeps a lock whose loss the cluster does not know of, for as long as an expiry would. */
-  async #waitOutLoss(caller: Caller, token: FencingToken): Promise<void> {
+  async #waitOutLoss(caller: Caller): Promise<void> {
     const { opened, locks } = this.home;
     const { environment, settings } = locks.calls;
     const ttlMs = opened?.ttlMs ?? this.deadline?.leftMs ?? settings.sessionTtlMs;
     if (opened !== undefined) opened.lostLocks++;
     await pause(ttlMs + this.state.grant!.delayMs, environment, locks.cleanup.closed.signal);
     if (opened !== undefined) opened.lostLocks--;
-    this.feed({ type: 'leave', caller, token });
+    this.feed({ type: 'leave', caller });
   }
 
   #watch(token: FencingToken | undefined): void {

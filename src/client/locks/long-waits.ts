@@ -5,6 +5,7 @@ import { resultOf } from '../calls/results.ts';
 import { sessionWithKeys } from '../sessions/session-keys.ts';
 import type { WaitEnd } from '../time/waiting.ts';
 import { textOf } from '../values/records.ts';
+import type { Locks } from './locks.ts';
 
 const LONG_MS = 10_000;
 /** After a warning, other waits for that lock cause none for this time. */
@@ -16,24 +17,25 @@ const REMEDY =
   'and take several locks with withLock([a, b], fn)';
 
 export class LongWaits {
-  readonly #calls: RegistryCalls;
+  readonly #locks: Locks;
   /** By lock, the earliest first. */
   readonly #quietUntilMs = new Map<ByteString, number>();
   /** The long waits without a warning since the last one. */
   #suppressed = 0;
 
-  constructor(calls: RegistryCalls) {
-    this.#calls = calls;
+  constructor(locks: Locks) {
+    this.#locks = locks;
   }
 
   watch(name: ByteString, end: WaitEnd): void {
-    const { environment } = this.#calls;
+    const { environment } = this.#locks.calls;
     if (environment.warn === undefined) return;
     end.whenLasting(LONG_MS, environment, () => void this.#warn(name));
   }
 
   async #warn(name: ByteString): Promise<void> {
-    const { environment } = this.#calls;
+    const { calls, turns } = this.#locks;
+    const { environment } = calls;
     const nowMs = environment.now();
     for (const [one, untilMs] of this.#quietUntilMs) {
       if (untilMs > nowMs) break;
@@ -45,13 +47,15 @@ export class LongWaits {
     }
     this.#quietUntilMs.set(name, nowMs + QUIET_MS);
     const lock = textOf(name);
-    const holder = await holderOf(this.#calls, name).catch(() => undefined);
+    const holder = await holderOf(calls, name).catch(() => undefined);
     const held = holder === undefined ? 'whose holder is unknown' : `held by ${holder}`;
-    const fact = `a call has waited ${LONG_MS / 1_000} s for lock '${lock}', ${held}`;
+    const fact = `a call has waited ${LONG_MS / 1_000} s for lock '${lock}'`;
+    const isLost = turns.phaseOf(name) === 'lost';
+    const text = isLost ? `${fact}: ${turns.obstacle(name)}` : `${fact}, ${held}. ${REMEDY}`;
     const suppressed = this.#suppressed;
     this.#suppressed = 0;
     const note = suppressed === 0 ? '' : ` (${suppressed} more like it suppressed)`;
-    environment.warn?.(`${fact}. ${REMEDY}${note}`, {
+    environment.warn?.(text + note, {
       lock,
       ...(suppressed > 0 && { suppressed }),
     });

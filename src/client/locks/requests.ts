@@ -33,9 +33,10 @@ export function lockCommand(name: ByteString, request: LockRequest, level = 0): 
 export function deadlineOf(
   calls: RegistryCalls,
   request: LockRequest,
-  signal: StopSignal | undefined = request.options.signal,
+  end?: StopSignal,
 ): CallDeadline {
-  return deadlineIn(calls, request.timeoutMs, signal);
+  const { deadline, timeoutMs, options } = request;
+  return deadline?.part(1, end) ?? deadlineIn(calls, timeoutMs, options.signal, end);
 }
 
 /** One call, until it holds the lock or has left the queue. */
@@ -66,12 +67,12 @@ export class Attempt {
     const [entry, calls, caller, end] = [this.#entry, this.#calls, this.#caller, this.#end];
     const { terms, first, waitMs = Infinity, waitedMs = 0 } = request;
     const { opened, id } = entry.home;
-    const untilMs = calls.environment.now() + waitMs - waitedMs;
+    const untilMs = request.deadline?.deadlineMs ?? calls.environment.now() + waitMs - waitedMs;
     caller.onLoss = (loss) => end.end(errorOf(loss, textOf(entry.name)));
     let endWait: (() => void) | undefined;
     try {
       end.throwIfEnded();
-      if (!this.#call(kind)) await this.#turn(deadlineOf(calls, request));
+      if (!this.#call(kind)) await this.#released(deadlineOf(calls, request));
       end.throwIfEnded();
       if (terms.delayMs > 0 && opened !== undefined) opened.hasLockDelay = true;
       if (first instanceof HoldfastError) throw first;
@@ -91,7 +92,7 @@ export class Attempt {
         const text = `lock '${textOf(entry.name)}' was not free within ${waitMs} ms`;
         const leftMs = request.waitMs && Math.max(0, untilMs - calls.environment.now());
         end.after(leftMs, calls.environment, () => new HoldfastError('lock-timeout', text + hint));
-        if (!request.isCandidate) endWait = beginLockWait(calls.environment);
+        if (!request.isSilent) endWait = beginLockWait(calls.environment);
         const granted = untilHeld(calls, entry.place(token), end);
         entry.revision = await entry.home.locks.busy.during(entry.name, granted);
       }
@@ -102,8 +103,7 @@ export class Attempt {
       end.throwIfEnded();
       if (!held || opened === undefined) entry.feed({ type: 'promoted', caller });
       end.throwIfEnded();
-      this.#endFormerFences();
-      return new Hold(entry, caller, kind, token, terms.mode);
+      return new Hold(entry, caller, kind, token, terms);
     } catch (error) {
       if (isGone(error) && end.error === undefined) this.#acting.gone();
       void this.#giveUp();
@@ -119,10 +119,11 @@ export class Attempt {
     }
   }
 
-  async put(command: PutCommand, deadline: CallDeadline): Promise<Applied> {
+  /** @param isTurn whether its caller names no session, and so would not unlock after a failure */
+  async put(command: PutCommand, deadline: CallDeadline, isTurn: boolean): Promise<Applied> {
     const calls = this.#calls;
     try {
-      if (!this.#call('put')) await this.#turn(deadline);
+      if (!this.#call('put')) await this.#released(deadline);
       const applied = await calls.proposeAs(command, this.#acting, deadline, false, (attempt) => {
         if (attempt.isOrdered && attempt.sequence > 0) this.#inDoubt = attempt;
         else calls.settle(attempt);
@@ -130,7 +131,8 @@ export class Attempt {
       this.#feedResult(resultOf(applied.result, 'key'));
       return applied;
     } catch (error) {
-      void this.#giveUp();
+      const leave = (): void => void this.#entry.feed({ type: 'leave', caller: this.#caller });
+      void this.#giveUp().then(isTurn ? leave : undefined);
       throw error;
     } finally {
       this.#end.dispose();
@@ -149,18 +151,16 @@ export class Attempt {
   }
 
   /** Waits for an earlier release of the entry. */
-  #turn({ deadlineMs }: CallDeadline): Promise<void> {
-    const { environment } = this.#calls;
-    const timeoutMs = deadlineMs - environment.now();
-    const cancel = environment.setTimer(timeoutMs, () => {
+  #released(deadline: CallDeadline): Promise<void> {
+    const late = new WaitEnd();
+    deadline.limit(late, () => {
       const release = `this client's release of lock '${textOf(this.#entry.name)}'`;
-      const text = `the cluster has not confirmed ${release} within ${Math.ceil(timeoutMs)} ms`;
-      this.#end.end(
-        new HoldfastError('timeout', `${text}: see \`holdfast status\`, and try again`),
-      );
+      const within = `within ${Math.ceil(deadline.timeoutMs)} ms`;
+      const text = `the cluster has not confirmed ${release} ${within}`;
+      return new HoldfastError('timeout', `${text}: see \`holdfast status\`, and try again`);
     });
-    const turn = new Promise<void>((resolve) => (this.#caller.onTurn = resolve));
-    return this.#end.race(turn).finally(cancel);
+    const due = new Promise<void>((resolve) => (this.#caller.onDue = resolve));
+    return late.race(this.#end.race(due)).finally(() => late.dispose());
   }
 
   #join(request: LockRequest): Promise<Applied> {
@@ -199,7 +199,6 @@ export class Attempt {
     } else if (result?.type === 'key' && result.view.lock !== undefined) {
       const { token } = result.view.lock;
       entry.feed({ type: 'result', caller, token, held: true, delayMs: 0, isBorrowed: !opened });
-      this.#endFormerFences();
     } else {
       entry.feed({ type: 'leave', caller });
     }
@@ -218,15 +217,5 @@ export class Attempt {
       command.type === 'lock' ? command.terms.delayMs : 0,
     );
     cleanup.work.end();
-  }
-
-  /** A hold in the registry's own session replaces those in its former ones. */
-  #endFormerFences(): void {
-    const { home, name } = this.#entry;
-    if (!home.locks.own.has(home)) return;
-    for (const former of home.locks.own) {
-      if (former === home) return;
-      former.entries.get(name)?.feed({ type: 'forget' });
-    }
   }
 }

@@ -1,7 +1,7 @@
 /** The rule that ends a session which `withLock`, `acquire` or `campaign` opened for one lock. */
 import { type Entry, isHeld, type Stage, type User } from './entry.ts';
 
-const USING: ReadonlySet<Stage> = new Set(['holding', 'lost', 'releasing', 'kept']);
+const USING: ReadonlySet<Stage> = new Set(['holding', 'lost', 'releasing']);
 
 /**
  * Whether the session stays open for such a user: any function, a handle of its own lock, or an

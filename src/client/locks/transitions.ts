@@ -19,18 +19,18 @@ interface Events {
   /** A caller ends its hold, and awaits the release. */
   end: By & Of & { readonly kind: Kind };
   /** A caller goes without awaiting anything, or its request was rejected. */
-  leave: By & Partial<Of>;
+  leave: By;
   /** `Registry.unlock` with only a token. */
   unlock: By & Of;
-  /** A release has failed. If it `mayArrive`, it could take effect after a later request. */
-  failed: By & Of & { readonly mayArrive: boolean };
+  /** A release has failed. It goes on in the background if the token is held, or `isOurs`. */
+  failed: By & Of & { readonly isOurs: boolean };
   /** The cluster no longer has the token. `caller` is the one whose release has shown that. */
   gone: Of & Why & Partial<By>;
   /** The lock cannot be watched, or is overdue in another client's session. `caller` is new. */
   distrust: By & Of & Why;
   /** A put with `lock` was called under this grant, whatever its outcome. */
   shared: Of;
-  /** The program knows of the loss: that of a leadership, or without `caller` that of the puts. */
+  /** The program knows of the loss, or has had the time: without `caller`, that of the puts. */
   notified: Of & Partial<By>;
   /** Ends all holds and fences, except those of functions. */
   forget: object;
@@ -94,10 +94,8 @@ const HANDLERS: { readonly [Type in keyof Events]: Handler<Events[Type]> } = {
   },
   end(entry, { caller, kind, token }, _effects, user) {
     (user ?? add(entry, caller, kind, 'ending', token)).stage = 'ending';
-    stopKeeping(entry, token);
   },
-  leave(entry, { token }, _effects, user) {
-    stopKeeping(entry, token);
+  leave(entry, _event, _effects, user) {
     // After the end of its session, it stays unknown whether a put had taken the lock.
     if (user?.loss !== undefined && isPutInDoubt(user)) user.stage = 'lost';
     else drop(entry, user);
@@ -111,16 +109,10 @@ const HANDLERS: { readonly [Type in keyof Events]: Handler<Events[Type]> } = {
       if (entry.grant?.token === token) entry.grant.isBorrowed = false;
     }
     add(entry, caller, 'unlock', 'ending', token);
-    stopKeeping(entry, token);
   },
-  failed(entry, { token, mayArrive }, effects, user) {
-    if (mayArrive) addCleanup(entry, token);
-    if (isCurrent(entry, token) && isHeld(entry) && entry.life !== 'closed') {
-      entry.grant!.phase = 'kept';
-    }
-    if (user === undefined || user.kind === 'unlock') drop(entry, user);
-    else if (user.loss !== undefined || !isCurrent(entry, token)) dismiss(entry, user, effects);
-    else user.stage = 'kept';
+  failed(entry, { token, isOurs }, _effects, user) {
+    drop(entry, user);
+    if (isOurs && !isLeaving(entry, token)) addCleanup(entry, token);
   },
   gone(entry, { token, reason }, effects, user) {
     drop(entry, user);
@@ -132,7 +124,6 @@ const HANDLERS: { readonly [Type in keyof Events]: Handler<Events[Type]> } = {
       effects.push({ type: 'startTimer', user: add(entry, caller, 'timer', 'lost', token) });
     }
     lose(entry, token, effects, reason);
-    stopKeeping(entry, token);
   },
   shared(entry, { token }) {
     share(entry, token);
@@ -231,10 +222,8 @@ function recordGrant(entry: Entry, result: Events['result'], effects: Effect[]):
   }
   const grant = (entry.grant ??= { token, phase: 'queued', isBorrowed, delayMs });
   if (!isCurrent(entry, token)) return grant;
-  // A caller that would not release the entry does not take over a failed release.
-  if (isBorrowed && grant.phase === 'kept') return grant;
   grant.isBorrowed &&= isBorrowed;
-  if (held || grant.phase === 'kept') grant.phase = 'held';
+  if (held) grant.phase = 'held';
   grant.delayMs = Math.max(grant.delayMs, delayMs);
   return grant;
 }
@@ -271,15 +260,11 @@ function lose(entry: Entry, token: unknown, effects: Effect[], reason: Loss): vo
   for (const user of entry.users) {
     if (user.token !== token || token === ANY_TOKEN) continue;
     user.loss ??= reason;
-    if (user.stage === 'waiting' || user.stage === 'kept') dismiss(entry, user, effects);
+    if (user.stage === 'waiting') dismiss(entry, user, effects);
     if (user.stage !== 'holding') continue;
     user.stage = 'lost';
     effects.push({ type: 'abort', user });
   }
-}
-
-function stopKeeping({ grant }: Entry, token: FencingToken | undefined): void {
-  if (grant?.phase === 'kept' && grant.token === token) grant.phase = 'held';
 }
 
 function share(entry: Entry, token: FencingToken): void {

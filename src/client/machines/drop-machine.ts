@@ -36,12 +36,11 @@ async function untilSaved(
   members: MemberCalls,
   id: string,
   name: string,
-  { deadlineMs, signal }: CallDeadline,
+  deadline: CallDeadline,
 ): Promise<void> {
   const { environment } = members;
-  while (environment.now() < deadlineMs) {
-    const soon = { deadlineMs: Math.min(deadlineMs, environment.now() + STATUS_MS), signal };
-    const { droppedMachines = [] } = await members.status(id, soon);
+  while (deadline.hasTimeLeft()) {
+    const { droppedMachines = [] } = await members.status(id, deadline.atMost(STATUS_MS));
     if (droppedMachines.some((one) => one.name === name && !one.isNeeded)) return;
     await new Promise<void>((resolve) => environment.setTimer(ASK_AGAIN_MS, resolve));
   }

@@ -57,15 +57,15 @@ export class MachineInspector {
   }
 
   properties(): Promise<readonly StateProperty[]> {
-    return this.#inspect(QueryKind.state, undefined);
+    return this.#ask(QueryKind.state, undefined);
   }
 
   entries(property: string, page: PageRequest): Promise<Page<StateItem>> {
-    return this.#inspect(QueryKind.state, { ...page, property });
+    return this.#ask(QueryKind.state, { ...page, property });
   }
 
   effects(page: PageRequest): Promise<Page<EffectItem>> {
-    return this.#inspect(QueryKind.effects, page);
+    return this.#ask(QueryKind.effects, page);
   }
 
   timers(page: PageRequest): Promise<Page<MachineTimer<unknown>>> {
@@ -89,7 +89,7 @@ export class MachineInspector {
    * definition, and determines the minimum machine version (`needs`), as a typed client would.
    */
   async propose(command: unknown): Promise<Applied<unknown> & { readonly revision: number }> {
-    const { base64, needs } = await this.#inspect<EncodedCommand>(QueryKind.encode, command);
+    const { base64, needs } = await this.#ask<EncodedCommand>(QueryKind.encode, command);
     const body = Buffer.from(base64, 'base64');
     const { payload, revision } = await this.raw.propose({ body, needs });
     return { ...decodeApplied(payload), revision };
@@ -129,35 +129,9 @@ export class MachineInspector {
     }
   }
 
-  /**
-   * Asks the node whether the machine has a custom command codec. Throws `wrong-version` for a node
-   * before release 0.4.0, which rejects this query.
-   */
-  async #hasCodec(): Promise<boolean> {
-    try {
-      return await this.#ask(QueryKind.decode, undefined);
-    } catch (cause) {
-      if (!isInvalid(cause)) throw cause;
-      const text =
-        'the node cannot inspect state machines or encode their commands: upgrade it to ' +
-        'release 0.4.0';
-      throw new HoldfastError('wrong-version', text, { cause });
-    }
-  }
-
-  async #inspect<T>(kind: number, request: unknown): Promise<T> {
-    try {
-      return await this.#ask(kind, request);
-    } catch (error) {
-      // An older node rejects an unknown query kind with the same code as an invalid request. Call
-      // `#hasCodec`, which throws `wrong-version` only for an older node, to distinguish the two.
-      if (isInvalid(error)) {
-        await this.#hasCodec().catch((other: HoldfastError) => {
-          if (other.code === 'wrong-version') throw other;
-        });
-      }
-      throw error;
-    }
+  /** Asks the node whether the machine has a custom command codec. */
+  #hasCodec(): Promise<boolean> {
+    return this.#ask(QueryKind.decode, undefined);
   }
 
   async #ask<T>(kind: number, request: unknown): Promise<T> {

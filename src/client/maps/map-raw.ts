@@ -1,4 +1,5 @@
 import { type KeyRecord, mapEntryPrefix } from '../../registry/schema/index.ts';
+import { readAhead } from '../calls/read-ahead.ts';
 import { toReadRecord, encodeValue } from '../values/records.ts';
 import type { MapAccess } from './map-access.ts';
 import { encodeMapKey } from './map-changes.ts';
@@ -28,7 +29,8 @@ export class RawMapClient implements RawMap {
   }
 
   async *records(options?: ReadOptions): AsyncGenerator<RegistryRecord, void, undefined> {
-    for await (const { records } of this.#access.pages(options)) {
+    const pages = this.#access.pages(options);
+    for await (const { records } of readAhead(pages, this.#access.calls.environment)) {
       for (const record of records) yield this.#entry(record);
     }
   }

@@ -1,5 +1,6 @@
 /** The local copy of a map: its decoded values, including changes made by this process. */
-import { utf8ToByteString } from '../../base/index.ts';
+import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
+import { issuesText } from '../../base/standard-schema.ts';
 import { callGuarded, queueMicrotask } from '../../system/index.ts';
 import type { MapChange } from './map-changes.ts';
 import type { InvalidMapEntry, MapEntry } from '../api/maps.ts';
@@ -26,6 +27,8 @@ export class MapReplica<T> {
   readonly #unconfirmed = new Set<string>();
   #size = 0;
   #order: readonly string[] | undefined = undefined;
+  /** The result of `entries`, until the next change. */
+  #entries: readonly MapEntry<T>[] | undefined = undefined;
   #revision = 0;
 
   constructor(onInvalid: (entry: InvalidMapEntry) => void) {
@@ -41,22 +44,32 @@ export class MapReplica<T> {
     return this.#size;
   }
 
+  /** @throws HoldfastError `invalid-value` if the map's schema or codec rejects the value */
   get(key: string): T | undefined {
     const known = this.#known.get(key);
-    return known?.type === 'put' ? known.entry.value : undefined;
+    if (known?.type !== 'invalid') return known?.type === 'put' ? known.entry.value : undefined;
+    const { issues } = known.entry;
+    const fact = `the map's key '${key}' has an invalid value: ${issuesText(issues)}`;
+    throw new HoldfastError('invalid-value', `${fact}. Put a valid one, or remove it`, { issues });
   }
 
   has(key: string): boolean {
-    return this.#known.get(key)?.type === 'put';
+    return (this.#known.get(key)?.type ?? 'remove') !== 'remove';
   }
 
-  /** The keys in the order of their bytes. */
-  keys(): readonly string[] {
+  /** Returns the keys in the order of their bytes, as a copy that the caller may sort. */
+  keys(): string[] {
     this.#order ??= this.#inOrder();
-    return this.#order;
+    return this.#order.slice();
   }
 
-  entries(): readonly MapEntry<T>[] {
+  /** Like `keys`, with the values. */
+  entries(): MapEntry<T>[] {
+    this.#entries ??= this.#listEntries();
+    return this.#entries.slice();
+  }
+
+  #listEntries(): MapEntry<T>[] {
     const found: MapEntry<T>[] = [];
     for (const key of this.keys()) {
       const known = this.#known.get(key);
@@ -79,7 +92,7 @@ export class MapReplica<T> {
     this.#known = new Map();
     this.#unconfirmed.clear();
     this.#size = 0;
-    this.#order = undefined;
+    this.#order = this.#entries = undefined;
     this.#revision = revision;
     for (const change of all) {
       this.#set(change, undefined);
@@ -134,6 +147,7 @@ export class MapReplica<T> {
     if (change.type === 'remove') this.#known.delete(key);
     else this.#known.set(key, change);
     this.#unconfirmed.delete(key);
+    this.#entries = undefined;
     if (wasServed !== isServed) {
       this.#size += isServed ? 1 : -1;
       this.#order = undefined;

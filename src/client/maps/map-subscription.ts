@@ -77,6 +77,7 @@ export class MapFeed<T> implements MapSubscription<T> {
     this.started = this.#beginning.then(({ revision }) => ({ revision }));
     // Avoids an unhandled rejection if `started` is ignored. The iteration throws the error too.
     this.started.catch(() => undefined);
+    if (from === 0 && options.initial !== true) access.calls.holdWritesFor(this.started);
   }
 
   async close(): Promise<void> {

@@ -173,12 +173,10 @@ export class Maps {
    * error.
    */
   async #within<T>(call: CallOptions, promise: Promise<T>): Promise<T> {
-    const { environment } = this.#calls;
-    const { deadlineMs, signal } = this.#calls.deadline(callOptions(call));
-    const limitMs = call.timeout === undefined ? undefined : deadlineMs - environment.now();
-    const end = new WaitEnd()
-      .onAbortOf(signal, () => abortError(signal!, 'opening the map'))
-      .after(limitMs, environment, lateError);
+    const deadline = this.#calls.deadline(callOptions(call));
+    const { signal } = deadline;
+    const end = new WaitEnd().onAbortOf(signal, () => abortError(signal!, 'opening the map'));
+    if (deadline.kind === 'given') deadline.limit(end, lateError);
     try {
       return await end.race(promise);
     } finally {

@@ -4,7 +4,7 @@
  */
 import { nearestName } from '../../base/index.ts';
 
-const MONTHS = 'JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC'.split(' ');
+export const MONTHS: string[] = 'JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC'.split(' ');
 const WEEKDAYS = 'SUN MON TUE WED THU FRI SAT'.split(' ');
 const NICKNAMES = '@hourly @daily @midnight @weekly @monthly @yearly @annually'.split(' ');
 const FIELDS: readonly (readonly [name: string, min: number, max: number, names?: string[]])[] = [
@@ -45,8 +45,11 @@ const DIALECTS: readonly Dialect[] = [
   ],
 ];
 
-/** Returns what is wrong with a rule, and what to write instead. Croner may find more. */
-export function cronDefect(cron: string): string | undefined {
+/**
+ * Returns what is wrong with a rule, and what to write instead. Croner may find more.
+ * @param stepHint follows the defect of a step. `apply` gives none, since its texts never change.
+ */
+export function cronDefect(cron: string, stepHint = ''): string | undefined {
   if (NICKNAMES.includes(cron)) return undefined;
   const [, zone, rest] = /^(?:CRON_)?TZ=(\S+) (.+)$/.exec(cron) ?? [];
   if (zone) return `'${cron}' names a time zone. Write { cron: '${rest}', timeZone: '${zone}' }`;
@@ -57,10 +60,10 @@ export function cronDefect(cron: string): string | undefined {
     const remedy = fieldDefect(meant) === undefined ? `. Write '${meant}'` : `; ${CRON_SHAPE}`;
     return `'${cron}' ${defect}${remedy}`;
   }
-  return fieldDefect(cron);
+  return fieldDefect(cron, stepHint);
 }
 
-function fieldDefect(cron: string): string | undefined {
+function fieldDefect(cron: string, stepHint = ''): string | undefined {
   if (!CRON.test(cron)) return CRON_SHAPE;
   if (cron.startsWith('@')) return undefined;
   const fields = cron.split(' ');
@@ -72,7 +75,7 @@ function fieldDefect(cron: string): string | undefined {
     for (const { 0: text, index } of field.matchAll(/\/\d+|(?<![#\d])\d+|[a-z]+/gi)) {
       if (text.startsWith('/')) {
         const step = Number(text.slice(1));
-        if (step < 1 || step > max - min + 1) return `${where} has no step of ${step}`;
+        if (step < 1 || step > max - min + 1) return `${where} has no step of ${step}${stepHint}`;
       } else if (valueOf(text) < min || valueOf(text) > max) {
         if (name.includes('day') && /^(?:LW|W|(?:[a-z]{3})?L)$/i.test(text)) continue;
         const meant = nearestName(text, names);

@@ -32,17 +32,18 @@ const MISSED: readonly MissedRuns[] = ['once', 'all', 'skip'];
 const MAX_RULE_CHARS = 256;
 const TIME_ZONE = /^[A-Za-z][\w/+-]*$/;
 const NUMBERED_QUARTZ_WEEKDAY = /\? \S+ (?:\S*,)?[1-7]\S*$/;
+const STEP_HINT = ': a step counts within its field, so it is 1 to 60 for minutes, for example';
 const MAX_CACHED_RULES = 1000;
 
 /**
- * Checks the rule of a schedule before it is proposed, and returns it with its defaults. It finds
- * more than `schedule` can within `apply`: an unknown time zone, and a rule without a future date.
- * So call it at the start of a program or in a command's schema, and never in `apply`.
+ * Checks the rule of a schedule before it is proposed, and returns it with its defaults. It uses
+ * the time zone data of this process, so call it at the start of a program or in a command's
+ * schema, and never in `apply`.
  * @throws HoldfastError `invalid-argument` with the defect, and the rule to write if there is one
  */
 export function checkSchedule(when: string | ScheduleOptions): ScheduleRule {
   try {
-    const rule = scheduleRule(when, NEWEST_LEVEL);
+    const rule = scheduleRule(when, NEWEST_LEVEL, STEP_HINT);
     const { cron, timeZone } = rule;
     if (NUMBERED_QUARTZ_WEEKDAY.test(cron)) {
       const plain = cron.replaceAll('?', '*');
@@ -54,9 +55,7 @@ export function checkSchedule(when: string | ScheduleOptions): ScheduleRule {
     return rule;
   } catch (error) {
     const prefix = error instanceof HoldfastError ? '' : 'schedule: ';
-    const rule = '$&: a step counts within its field, so it is 1 to 60 for minutes, for example';
-    const text = messageOf(error).replace(/no step of \d+$/, rule);
-    throw new HoldfastError('invalid-argument', prefix + text);
+    throw new HoldfastError('invalid-argument', prefix + messageOf(error));
   }
 }
 
@@ -65,14 +64,18 @@ export function checkSchedule(when: string | ScheduleOptions): ScheduleRule {
  * `apply` stays deterministic: nodes may differ in time zone data and cron library.
  * @throws HoldfastError `invalid-value`
  */
-export function scheduleRule(options: string | ScheduleOptions, level: number): ScheduleRule {
+export function scheduleRule(
+  options: string | ScheduleOptions,
+  level: number,
+  stepHint = '',
+): ScheduleRule {
   const given = typeof options === 'string' ? { cron: options } : options;
   const names = supports(level, 'scheduleOverlap') ? NAMES : optionNames(FIRST_NAMES);
   checkKnownOptions('schedule', given, names);
   const { timeZone = 'UTC', missed = 'once', overlap = 'allow' } = given;
   const cron = typeof given.cron === 'string' ? given.cron.trim().replaceAll(/\s+/g, ' ') : '';
   if (cron.length > MAX_RULE_CHARS) throw invalid(CRON_SHAPE);
-  const defect = supports(level, 'checkedSchedules') ? cronDefect(cron) : undefined;
+  const defect = supports(level, 'checkedSchedules') ? cronDefect(cron, stepHint) : undefined;
   if (defect !== undefined || !CRON.test(cron)) throw invalid(defect ?? CRON_SHAPE);
   if (
     typeof timeZone !== 'string' ||

@@ -2,15 +2,13 @@
 import { HoldfastError } from '../../base/index.ts';
 import type { SessionId } from '../../registry/schema/index.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { fixedDeadline, type CallDeadline } from '../time/call-deadline.ts';
 import { pause, type WaitEnd } from '../time/waiting.ts';
 import { DRIFT_SHARE } from './client-session.ts';
 import { timeLeft } from './renewals.ts';
 
 /** The shortest pause between two reads, unless the deadline is nearer. */
 const MIN_PAUSE_MS = 20;
-/** The errors of a node that is too old to report the time left, or denies the query. */
-const NOT_REPORTED: ReadonlySet<string> = new Set(['invalid-command', 'wrong-version', 'denied']);
 
 /**
  * Asks the leader how long the session has left, and again whenever half of that has passed. The
@@ -27,7 +25,7 @@ export class ForeignDeadline {
     this.#session = session;
   }
 
-  /** Resolves to undefined if the cluster does not report the time. */
+  /** Resolves to undefined if the cluster denies the query. */
   static async read(
     calls: RegistryCalls,
     session: SessionId,
@@ -37,7 +35,7 @@ export class ForeignDeadline {
     try {
       await deadline.#read(call);
     } catch (error) {
-      if (!(error instanceof HoldfastError && NOT_REPORTED.has(error.code))) throw error;
+      if (!(error instanceof HoldfastError && error.code === 'denied')) throw error;
     }
     return deadline.#deadlineMs === Infinity ? undefined : deadline;
   }
@@ -62,7 +60,8 @@ export class ForeignDeadline {
       const { leftMs } = this;
       await pause(Math.min(leftMs, Math.max(leftMs / 2, MIN_PAUSE_MS)), environment, signal);
       if (isOver()) return;
-      await this.#read({ deadlineMs: this.#deadlineMs, signal }).catch(() => undefined);
+      const call = fixedDeadline(this.#calls.environment, this.leftMs, signal);
+      await this.#read(call).catch(() => undefined);
     }
   }
 
@@ -78,6 +77,6 @@ export class ForeignDeadline {
     const { remainingMs } = (await timeLeft(this.#calls, this.#session, call)) ?? {
       remainingMs: 0,
     };
-    if (remainingMs !== undefined) this.#deadlineMs = sentAtMs + remainingMs * (1 - DRIFT_SHARE);
+    this.#deadlineMs = sentAtMs + remainingMs * (1 - DRIFT_SHARE);
   }
 }

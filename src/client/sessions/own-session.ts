@@ -2,8 +2,14 @@ import { HoldfastError } from '../../base/index.ts';
 import type { ClientSession } from './client-session.ts';
 import { TRANSIENT_CODES } from '../link/errors.ts';
 import { WaitEnd } from '../time/waiting.ts';
-import type { ClientEnvironment } from '../time/environment.ts';
-import { endAt, type CallDeadline } from '../time/call-deadline.ts';
+import { endsAlike, type CallDeadline } from '../time/call-deadline.ts';
+
+/** The calls of a burst share a wait for the session, since its timer and closures take 3 KB. */
+interface SharedWait {
+  readonly first: CallDeadline;
+  last: CallDeadline;
+  readonly session: Promise<ClientSession>;
+}
 
 /**
  * The registry's own session, used by calls that specify none. It is opened by the first call that
@@ -12,9 +18,9 @@ import { endAt, type CallDeadline } from '../time/call-deadline.ts';
  */
 export class OwnSession {
   readonly #open: () => Promise<ClientSession>;
-  readonly #environment: ClientEnvironment;
   #current: ClientSession | undefined = undefined;
   #opening: Promise<ClientSession | undefined> | undefined = undefined;
+  #wait: SharedWait | undefined = undefined;
   #closed = false;
   /**
    * The last own session that was used for something that ends with it, such as a lock or an
@@ -22,9 +28,8 @@ export class OwnSession {
    */
   #reliedOn: ClientSession | undefined = undefined;
 
-  constructor(open: () => Promise<ClientSession>, environment: ClientEnvironment) {
+  constructor(open: () => Promise<ClientSession>) {
     this.#open = open;
-    this.#environment = environment;
   }
 
   /** Whether the next call that needs the session has to open it. */
@@ -41,7 +46,30 @@ export class OwnSession {
    * Returns the live session, opening one if necessary. Errors have the outcome `not-applied`,
    * since the write that needed the session was never sent.
    */
-  async acquire(deadline: CallDeadline): Promise<ClientSession> {
+  acquire(deadline: CallDeadline): Promise<ClientSession> {
+    const current = this.current();
+    if (current !== undefined) return Promise.resolve(current);
+    return this.#waitWith(deadline).session.then((session) => {
+      // In a busy process, the wait has let only the last deadline grow.
+      deadline.extend();
+      return session;
+    });
+  }
+
+  /** Joins the latest wait if that suits the deadline, or else begins one. */
+  #waitWith(deadline: CallDeadline): SharedWait {
+    const shared = this.#wait;
+    if (shared && shared.first.signal === deadline.signal && endsAlike(shared.first, deadline)) {
+      if (deadline.deadlineMs > shared.last.deadlineMs) shared.last = deadline;
+      return shared;
+    }
+    const session = this.#waitUntil(deadline, () => wait.last);
+    const wait: SharedWait = { first: deadline, last: deadline, session };
+    this.#wait = wait;
+    return wait;
+  }
+
+  async #waitUntil(deadline: CallDeadline, last: () => CallDeadline): Promise<ClientSession> {
     const unsent = 'while it waited for a session, and was not applied';
     const late = `the call timed out ${unsent}: see \`holdfast status\`, or raise \`timeout\``;
     const aborted = `the call was aborted by its signal ${unsent}`;
@@ -49,10 +77,11 @@ export class OwnSession {
       deadline.signal,
       () => new HoldfastError('aborted', aborted),
     );
-    endAt(deadline, end, this.#environment, () => new HoldfastError('timeout', late));
+    deadline.limit(end, () => new HoldfastError('timeout', late), last);
     try {
       return await this.#acquire(end);
     } finally {
+      this.#wait = undefined;
       end.dispose();
     }
   }

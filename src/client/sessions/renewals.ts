@@ -10,7 +10,7 @@ import {
 } from '../../registry/schema/index.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { readResponse } from '../link/errors.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { fixedDeadline, type CallDeadline } from '../time/call-deadline.ts';
 
 /** Maximum number of sessions per renewal request. It keeps requests far below `maxQueryBytes`. */
 const MAX_BATCH = 512;
@@ -99,17 +99,18 @@ export class RenewalRequest {
     const deadlineMs = sessions.reduce((last, one) => Math.max(last, one.deadlineMs), 0);
     const ids = sessions.map(({ id }) => id);
     const [{ link, environment }, { ttlMs }] = [calls, sessions[0]!];
+    const leftMs = deadlineMs - environment.now();
     let offlineAtMs: number | undefined;
     const cancel =
       link.renewOffline &&
-      environment.setTimer((deadlineMs - environment.now()) / 2, () => {
+      environment.setTimer(leftMs / 2, () => {
         const nowMs = environment.now();
         if (link.renewOffline?.(ids, ttlMs) !== true) return;
         offlineAtMs = nowMs;
         this.#controller.abort();
       });
     try {
-      const deadline = { deadlineMs, signal: this.#controller.signal };
+      const deadline = fixedDeadline(environment, leftMs, this.#controller.signal);
       const { areOpen, sentAtMs } = await renewLeases(calls, ids, deadline);
       sessions.forEach((session, i) => session.renewed(areOpen[i] === true, sentAtMs));
     } catch {
@@ -143,31 +144,30 @@ export async function renewLeases(
 
 /**
  * Asks the leader for a session's remaining TTL, without renewing it. Resolves to undefined if the
- * session has ended. `remainingMs` is undefined if the leader runs a release before 0.3.0.
+ * session has ended.
  */
 export async function timeLeft(
   calls: RegistryCalls,
   session: SessionId,
   deadline: CallDeadline,
-): Promise<{ readonly remainingMs: number | undefined } | undefined> {
+): Promise<{ readonly remainingMs: number } | undefined> {
   const leases = [leaseWith(session)];
   const query = { type: 'leases', renew: false, areSessions: true, leases } as const;
   const { result } = await askLeader(calls, query, deadline);
   const lease = result.type === 'leases' ? result.leases[0] : undefined;
-  if (lease === undefined) return { remainingMs: undefined };
+  if (lease === undefined) throw bugError('the response to a lease query has no lease');
   return lease.ttlMs === 0 ? undefined : { remainingMs: lease.remainingMs };
 }
 
 async function askLeader(
-  { link, environment }: RegistryCalls,
+  { link }: RegistryCalls,
   query: LeaseQuery,
   deadline: CallDeadline,
 ): Promise<{ readonly result: LeaseResponse; readonly sentAtMs: number }> {
   const { response, sentAtMs } = await link.call({
     request: { type: 'leaderQuery', query: encodeLeaseQuery(query) },
     repeatable: true,
-    timeoutMs: Math.max(1, deadline.deadlineMs - environment.now()),
-    signal: deadline.signal,
+    deadline,
   });
   if (response.type !== 'ok') {
     throw bugError(`unexpected response to a lease query: ${response.type}`);

@@ -29,7 +29,7 @@ import {
 } from '../calls/acting-session.ts';
 import { resultOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
-import { partOf, type CallDeadline } from '../time/call-deadline.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
 
 /**
  * The fraction of the client's `requestTimeout` that one attempt to open the registry's own session
@@ -72,11 +72,9 @@ export class SessionChoice implements ClientSessions {
     link.onRestore?.(() => {
       for (const session of this.#clock.leases()) session.lostInRestore();
     });
-    const open = (): Promise<ClientSession> => {
-      const deadline = partOf(calls.deadline(undefined), environment.now(), OPENING_SHARE);
-      return this.#open(this.#ownRequest, true, deadline);
-    };
-    this.#own = new OwnSession(open, environment);
+    this.#own = new OwnSession(() =>
+      this.#open(this.#ownRequest, true, calls.deadline(undefined).part(OPENING_SHARE)),
+    );
   }
 
   find(id: number): ClientSession | undefined {
@@ -165,15 +163,25 @@ export class SessionChoice implements ClientSessions {
 
   async open(options: SessionOptions): Promise<ClientSession> {
     const request = this.#requestOf(options);
-    let deadline = this.#calls.deadline(options);
+    const deadline = this.#calls.deadline(options);
+    return await this.#openInTurn(request, options.keepAlive !== false, deadline, true);
+  }
+
+  async #openInTurn(
+    request: SessionRequest,
+    keepAlive: boolean,
+    deadline: CallDeadline,
+    isPatient = false,
+  ): Promise<ClientSession> {
+    let sentAtMs: number | undefined;
     if (!this.#openings.tryEnter()) {
-      deadline = await this.#openings.wait(deadline, options.timeout === undefined);
+      sentAtMs = await this.#openings.wait(deadline, isPatient);
       await this.#calls.yieldToWrites(deadline);
     }
     try {
-      return await this.#open(request, options.keepAlive !== false, deadline);
+      return await this.#open(request, keepAlive, deadline);
     } finally {
-      this.#openings.leave(deadline);
+      this.#openings.leave(deadline, sentAtMs);
     }
   }
 
@@ -189,25 +197,28 @@ export class SessionChoice implements ClientSessions {
   }
 
   async openWithLock(
-    options: SessionOptions,
+    options: Pick<SessionOptions, 'label' | 'ttl'>,
     command: RegistryCommand,
+    deadline: CallDeadline,
     cleanUp: (undo: () => Promise<void>, ttlMs: number) => Promise<void>,
   ): Promise<OpenedWithLock> {
-    const opening = this.#openingCommand(this.#requestOf(options), command);
-    if (opening === undefined) return { session: await this.open(options), first: undefined };
-    const deadline = this.#calls.deadline(options);
+    const request = this.#requestOf(options);
+    const opening = this.#openingCommand(request, command);
+    if (opening === undefined) {
+      return { session: await this.#openInTurn(request, true, deadline), first: undefined };
+    }
     const outcome = await opening.send(deadline);
     let session: ClientSession | undefined;
     try {
       if (outcome.type === 'abandoned') throw outcome.error;
-      session = await this.#sessionOf(opening, options.keepAlive !== false, deadline);
+      session = await this.#sessionOf(opening, deadline);
     } catch (error) {
       await cleanUp(() => opening.undo(), opening.opening.request.ttlMs);
       throw error;
     }
     if (session === undefined) {
       if (outcome.type === 'failed') throw outcome.error;
-      return { session: await this.open(options), first: undefined };
+      return { session: await this.#openInTurn(request, true, deadline), first: undefined };
     }
     if (outcome.type === 'unsent') return { session, first: undefined };
     return { session, first: outcome.type === 'applied' ? outcome.applied : outcome.error };
@@ -222,7 +233,7 @@ export class SessionChoice implements ClientSessions {
     const opening = this.#openingCommand(this.#ownRequest, command);
     if (opening === undefined) return undefined;
     const outcome = opening.send(deadline);
-    const session = outcome.then(() => this.#sessionOf(opening, true, deadline));
+    const session = outcome.then(() => this.#sessionOf(opening, deadline));
     return this.#own.adopt(session.catch(() => undefined)).then(() => outcome);
   }
 
@@ -238,7 +249,6 @@ export class SessionChoice implements ClientSessions {
   /** Returns the session that a command has opened; undefined if it has none, or that has ended. */
   async #sessionOf(
     { grant, begunAtMs, opening }: OpeningCommand,
-    keepAlive: boolean,
     deadline: CallDeadline,
   ): Promise<ClientSession | undefined> {
     if (grant === undefined) return undefined;
@@ -248,7 +258,7 @@ export class SessionChoice implements ClientSessions {
       if (renewal.areOpen[0] !== true) return undefined;
       ({ sentAtMs } = renewal);
     }
-    const opened = { ...grant, sentAtMs, keepAlive, trapExits: opening.request.trapExits };
+    const opened = { ...grant, sentAtMs, keepAlive: true, trapExits: opening.request.trapExits };
     const session = new ClientSession(this.#calls, this.#clock, this.#renewals, this.#lock, opened);
     // The opening command had the first number.
     session.sequencer.settle(session.sequencer.next()!);

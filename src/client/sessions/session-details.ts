@@ -18,7 +18,7 @@ export function sessionDetails(session: SessionInfo): SessionDetails {
     ...(client === undefined ? {} : { client }),
     // Copied, because the decoded bytes are a view into the whole received message.
     metadata: new Uint8Array(metadata),
-    openedAt,
+    sinceClusterTime: openedAt,
     trapExits,
     keys,
   });
@@ -28,5 +28,6 @@ export function sessionDetails(session: SessionInfo): SessionDetails {
 export function pastSessionDetails(session: PastSession): SessionDetails {
   const details = sessionDetails(session);
   const { end } = session;
-  return end === undefined ? details : Object.assign(details, { endedAt: end.time, end: end.why });
+  if (end === undefined) return details;
+  return Object.assign(details, { untilClusterTime: end.time, end: end.why });
 }

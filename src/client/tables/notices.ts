@@ -1,6 +1,6 @@
 import { HoldfastError } from '../../base/index.ts';
 import type { ConnectionId, SessionId, TableNotice } from '../../registry/schema/index.ts';
-import { pause, type StopSignal, WaitEnd } from '../time/waiting.ts';
+import { settledWithin, type StopSignal, WaitEnd } from '../time/waiting.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
 import {
   checkSession,
@@ -21,7 +21,7 @@ import type { Notice, NoticeOptions, Notices } from '../api/notices.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
 import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { deadlineIn, type CallDeadline } from '../time/call-deadline.ts';
 
 /** Maximum number of notices that are read ahead. */
 const MAX_QUEUED = 256;
@@ -282,16 +282,12 @@ export class NoticeStream implements Notices {
 
   /** Waits for the acknowledgements, for at most the default request timeout. */
   async #settledInTime(): Promise<void> {
-    const { environment } = this.#calls;
-    const leftMs = this.#calls.deadline(undefined).deadlineMs - environment.now();
-    const settled = new AbortController();
-    const late = pause(leftMs, environment, settled.signal);
-    await Promise.race([this.#acknowledger.settled(), late]);
-    settled.abort();
+    const { timeoutMs } = this.#calls.deadline(undefined);
+    await settledWithin(this.#acknowledger.settled(), timeoutMs, this.#calls.environment);
   }
 
   #deadline(signal: StopSignal): CallDeadline {
-    return { ...this.#calls.deadline(undefined), signal };
+    return deadlineIn(this.#calls, undefined, undefined, signal);
   }
 }
 

@@ -33,6 +33,7 @@ import type {
 } from '../api/tables.ts';
 import { NO_SESSION } from '../calls/acting-session.ts';
 import { resultOf, type CommandResult } from '../calls/results.ts';
+import { readAhead } from '../calls/read-ahead.ts';
 import { recordPages } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
@@ -120,7 +121,8 @@ export class TableHandle implements Table {
     knownOptions('entries', options);
     const prefix = tableEntryPrefix(this.#table) + encodePrefix(options.prefix);
     let isEmpty = true;
-    for await (const page of recordPages(this.#calls, prefix, prefixEnd(prefix), options)) {
+    const pages = recordPages(this.#calls, prefix, prefixEnd(prefix), options);
+    for await (const page of readAhead(pages, this.#calls.environment)) {
       for (const record of page.records) yield entryRecord(this.#table, record);
       isEmpty &&= page.records.length === 0;
     }

@@ -1,15 +1,10 @@
-/** Keeps the builders of operations from ignoring an argument in silence. */
-import { messageOf } from '../../base/index.ts';
-import { warnOnce } from '../../system/index.ts';
-import type { Duration } from '../api/common.ts';
-import type { IncrementOptions } from '../api/keys.ts';
-import { parseTtl } from '../values/arguments.ts';
-import { knownOptions } from '../values/option-names.ts';
+/** Rejects the arguments that the builders of operations cannot use. */
+import { HoldfastError } from '../../base/index.ts';
 
 type Builder = (...args: never[]) => unknown;
 
-/** Makes each builder warn of more arguments than it has parameters. */
-export function warnOfSurplusArguments<Name extends string>(
+/** Makes each builder throw for more arguments than it has parameters. */
+export function rejectSurplusArguments<Name extends string>(
   builders: Record<Name, Builder>,
   parameters: Readonly<Record<NoInfer<Name>, readonly string[]>>,
 ): void {
@@ -20,41 +15,28 @@ export function warnOfSurplusArguments<Name extends string>(
       // `keys.map(op.get)` also passes an index.
       const isMapped = count === 1 && typeof args[1] === 'number';
       if (!isMapped && args.some((one, at) => at >= count && one !== undefined)) {
-        const rule = `op.${name}(${parameters[name].join(', ')}) ignores further arguments`;
+        const rule = `op.${name}(${parameters[name].join(', ')}) takes no further argument`;
         const remedy = 'build one operation for each key, and pass options of the call to commit';
-        warnOnce(`HOLDFAST_SURPLUS_ARGUMENT_${name.toUpperCase()}`, `${rule}: ${remedy}`);
+        throw new HoldfastError('invalid-argument', `${rule}: ${remedy}`);
       }
       return build(...args);
     };
   }
 }
 
-/** Warns of options that only a whole call has. Released types allow them, so they are no error. */
-export function warnOfCallOptions(name: string, options: object): void {
-  for (const option of ['consistency', 'timeout', 'signal']) {
-    if (Reflect.get(options, option) === undefined) continue;
-    const rule = 'a transaction is linearizable, and commit takes its timeout and signal';
-    warnOnce('HOLDFAST_OPERATION_OPTION', `op.${name} ignores the option ${option}: ${rule}`);
-  }
+/** Throws `invalid-argument` for arguments of `txn` or `branches`, which would be left out. */
+export function rejectArguments(name: string, given: readonly unknown[]): void {
+  if (given.every((one) => typeof one !== 'object')) return;
+  const remedy = `pass operations to \`then\`, as in ${name}().then(op.put(key, value))`;
+  throw new HoldfastError('invalid-argument', `${name}() takes no argument: ${remedy}`);
 }
 
-/**
- * Returns the `ttl` of `op.increment`, if it is valid. Releases before 0.7.0 ignored the options,
- * so invalid ones only cause a warning.
- */
-export function incrementTtl(options: Pick<IncrementOptions, 'ttl'>): Duration | undefined {
-  const ttl = options?.ttl;
-  try {
-    knownOptions('op.increment', options);
-  } catch (error) {
-    const remedy = 'It ignores all but ttl: pass options of the call to commit';
-    warnOnce('HOLDFAST_INCREMENT_OPTION', `${messageOf(error)}. ${remedy}`);
-  }
-  try {
-    if (ttl !== undefined) parseTtl(ttl);
-    return ttl;
-  } catch (error) {
-    warnOnce('HOLDFAST_INCREMENT_TTL', `op.increment sets no TTL, since ${messageOf(error)}`);
-    return undefined;
+/** Throws `invalid-argument` for an option that only a whole call has. */
+export function rejectCallOptions(name: string, options: object): void {
+  for (const option of ['consistency', 'timeout', 'signal']) {
+    if (Reflect.get(options, option) === undefined) continue;
+    const rule = `op.${name} has no option '${option}'`;
+    const remedy = 'a transaction is always linearizable, and commit takes its timeout and signal';
+    throw new HoldfastError('invalid-argument', `${rule}: ${remedy}`);
   }
 }

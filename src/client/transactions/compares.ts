@@ -26,7 +26,10 @@ function keyRange(keys: Keys): KeyRange {
   if (typeof keys !== 'object' || keys === null) {
     throw new HoldfastError('invalid-key', `${String(keys)} names no keys: ${KEYS_RULE}`);
   }
-  if ('prefix' in keys) return prefixRange(keys.prefix);
+  if ('prefix' in keys) {
+    if (keys.prefix !== undefined) return prefixRange(keys.prefix);
+    throw new HoldfastError('invalid-key', `prefix is undefined: ${KEYS_RULE}`);
+  }
   const end = keys.to === undefined ? undefined : encodeKey(keys.to, 'to');
   return { start: encodeKey(keys.from, 'from'), end };
 }
@@ -71,10 +74,18 @@ export const compare = {
   version: (keys: Keys): Comparable<number> => ofNumber('version', keys),
   createRevision: (keys: Keys): Comparable<number> => ofNumber('createRevision', keys),
   modRevision: (keys: Keys): Comparable<number> => ofNumber('modRevision', keys),
-  /** Compares the value, byte by byte. */
+  /**
+   * Compares the value, byte by byte. `lessThan` and `greaterThan` with a number compare numbers,
+   * which requires cluster level 8. As in `increment`, a value that is no whole number then rejects
+   * the transaction with `invalid-argument`.
+   */
   value: (keys: Keys): Comparable<Value | object> => {
     const range = keyRange(keys);
     return comparable((operator, operand) => {
+      const isOrder = operator === 'less' || operator === 'greater';
+      if (isOrder && typeof operand === 'number' && Number.isFinite(operand)) {
+        return { ...range, target: 'number', operator, operand };
+      }
       return { ...range, target: 'value', operator, operand: encodeValue(operand) };
     });
   },

@@ -26,10 +26,11 @@ import {
 import { countQuery, limited, listQuery } from '../calls/reads.ts';
 import { ttlOf } from '../values/settings.ts';
 import { readTtl } from '../values/ttl.ts';
-import { incrementTtl, warnOfCallOptions, warnOfSurplusArguments } from './builder-arguments.ts';
+import { rejectCallOptions, rejectSurplusArguments } from './builder-arguments.ts';
 import { compare } from './compares.ts';
+import { markNested } from './transaction.ts';
 import type { Duration, Key, Value } from '../api/common.ts';
-import type { CountOptions, IncrementOptions, RegistryRecord } from '../api/keys.ts';
+import type { CountOptions, IncrementOptions, ReadOptions, RegistryRecord } from '../api/keys.ts';
 import type {
   BranchOutcome,
   Branches,
@@ -212,7 +213,10 @@ export const op = {
     key: Key,
     by = 1,
     options: Pick<IncrementOptions, 'ttl'> = {},
-  ): Operation<RegistryRecord> => incrementOperation(key, by, incrementTtl(options)),
+  ): Operation<RegistryRecord> => {
+    knownOptions('op.increment', options);
+    return incrementOperation(key, by, options.ttl);
+  },
   /**
    * Gives a key a new TTL. The result is false if there is no such key. After a put or increment of
    * the key, it sets the TTL of that write. Requires level 7.
@@ -245,7 +249,7 @@ export const op = {
     options: OperationListOptions = {},
   ): Operation<{ readonly records: readonly RegistryRecord[]; readonly more: boolean }> => {
     knownOptions('list', options);
-    warnOfCallOptions('list', options);
+    rejectCallOptions('list', options);
     const { limit } = options;
     return operation(listQuery(options), (result) => {
       const range = resultAs(result, 'range');
@@ -256,22 +260,25 @@ export const op = {
       return { records, more };
     });
   },
-  count: (options: CountOptions = {}): Operation<number> => {
+  count: (options: Omit<CountOptions, keyof ReadOptions> = {}): Operation<number> => {
     knownOptions('count', options);
-    warnOfCallOptions('count', options);
+    rejectCallOptions('count', options);
     return operation(countQuery(options), (result) => resultAs(result, 'count').count);
   },
   /** Nests a transaction. Its conditions also check the state before the outermost transaction. */
   txn: <Then extends Operations, Else extends Operations>(
     branches: Branches<Then, Else>,
-  ): Operation<BranchOutcome<Then, Else>> => ({
-    needsSession: branches.needsSession,
-    encode: (defaultTtlMs, level) => branches.encode(defaultTtlMs, level),
-    read: (result) => branches.read(resultAs(result, 'txn')),
-  }),
+  ): Operation<BranchOutcome<Then, Else>> => {
+    markNested(branches);
+    return {
+      needsSession: branches.needsSession,
+      encode: (defaultTtlMs, level) => branches.encode(defaultTtlMs, level),
+      read: (result) => branches.read(resultAs(result, 'txn')),
+    };
+  },
 };
 
-warnOfSurplusArguments(op, {
+rejectSurplusArguments(op, {
   put: ['key', 'value', 'options'],
   increment: ['key', 'by', 'options'],
   expire: ['key', 'ttl'],

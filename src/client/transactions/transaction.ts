@@ -17,23 +17,48 @@ import type {
   Transaction,
   TransactionOutcome,
 } from '../api/transactions.ts';
+import { rejectArguments } from './builder-arguments.ts';
+import { GrowingList } from './growing-list.ts';
+
+type Branch = GrowingList<Operations[number]>;
+
+/** One call of `if`, `then` or `else`. */
+interface Extension {
+  readonly method: 'if' | 'then' | 'else';
+}
+
+/** What a builder shares with all that were derived from the same empty one. */
+interface Origin {
+  /** The calls whose builders were not extended, committed or nested yet. */
+  readonly unused: Set<Extension>;
+  /** The call that returned this builder. */
+  readonly extension?: Extension;
+}
 
 class BranchBuilder<Then extends Operations, Else extends Operations> implements Branches<
   Then,
   Else
 > {
-  readonly #comparisons: readonly Comparison[];
-  readonly #then: Then;
-  readonly #else: Else;
+  readonly #comparisons: GrowingList<Comparison>;
+  readonly #then: Branch;
+  readonly #else: Branch;
+  readonly #origin: Origin;
 
-  constructor(comparisons: readonly Comparison[], then: Then, otherwise: Else) {
+  constructor(
+    comparisons: GrowingList<Comparison>,
+    then: Branch,
+    otherwise: Branch,
+    origin: Origin,
+  ) {
+    this.#origin = origin;
     this.#comparisons = comparisons;
     this.#then = then;
     this.#else = otherwise;
   }
 
   get needsSession(): boolean {
-    return [...this.#then, ...this.#else].some((operation) => operation.needsSession);
+    const operations = [...this.#then.toArray(), ...this.#else.toArray()];
+    return operations.some((operation) => operation.needsSession);
   }
 
   if(...comparisons: readonly Comparison[]): BranchBuilder<Then, Else> {
@@ -51,31 +76,47 @@ class BranchBuilder<Then extends Operations, Else extends Operations> implements
 
   /** Like `if`, but takes an array, since spreading 100,000 arguments overflows the stack. */
   withIf(comparisons: readonly Comparison[]): BranchBuilder<Then, Else> {
-    return new BranchBuilder([...this.#comparisons, ...comparisons], this.#then, this.#else);
+    const all = this.#comparisons.concat(comparisons);
+    return new BranchBuilder(all, this.#then, this.#else, this.#extendedBy('if'));
   }
 
   withThen<More extends Operations>(operations: More): BranchBuilder<[...Then, ...More], Else> {
-    checkNoAwait(operations);
+    if (rejectsAwait(operations)) return this as never;
     checkNoPromises(operations);
-    return new BranchBuilder(this.#comparisons, [...this.#then, ...operations], this.#else);
+    const all = this.#then.concat(operations);
+    return new BranchBuilder(this.#comparisons, all, this.#else, this.#extendedBy('then'));
   }
 
   withElse<More extends Operations>(operations: More): BranchBuilder<Then, [...Else, ...More]> {
     checkNoPromises(operations);
-    return new BranchBuilder(this.#comparisons, this.#then, [...this.#else, ...operations]);
+    const all = this.#else.concat(operations);
+    return new BranchBuilder(this.#comparisons, this.#then, all, this.#extendedBy('else'));
+  }
+
+  #extendedBy(method: Extension['method']): Origin {
+    this.markUsed();
+    const extension = { method };
+    return { unused: this.#origin.unused.add(extension), extension };
+  }
+
+  markUsed(): void {
+    const { unused, extension } = this.#origin;
+    if (extension !== undefined) unused.delete(extension);
   }
 
   encode(defaultTtlMs: number, level?: number): TxnCommand {
+    this.markUsed();
+    for (const { method } of this.#origin.unused) throw dropped(method);
     return {
       type: 'txn',
-      compares: this.#comparisons.map(({ encoded }) => encoded),
-      success: this.#then.map((operation) => operation.encode(defaultTtlMs, level)),
-      failure: this.#else.map((operation) => operation.encode(defaultTtlMs, level)),
+      compares: this.#comparisons.toArray().map(({ encoded }) => encoded),
+      success: this.#then.toArray().map((operation) => operation.encode(defaultTtlMs, level)),
+      failure: this.#else.toArray().map((operation) => operation.encode(defaultTtlMs, level)),
     };
   }
 
   read({ succeeded, results }: TxnBranchResult): BranchOutcome<Then, Else> {
-    const operations: Operations = succeeded ? this.#then : this.#else;
+    const operations = (succeeded ? this.#then : this.#else).toArray();
     const read = results.map((result, position) => operations[position]?.read(result));
     return succeeded
       ? { succeeded, results: read as ResultsOf<Then> }
@@ -83,16 +124,29 @@ class BranchBuilder<Then extends Operations, Else extends Operations> implements
   }
 }
 
+function dropped(method: Extension['method']): HoldfastError {
+  const fact = `the result of ${method}() was not used, so this transaction lacks its arguments`;
+  const remedy = `each call returns a new builder: write \`txn = txn.${method}(...)\``;
+  const several = 'To derive several transactions from one, commit each before you derive the next';
+  return new HoldfastError('invalid-argument', `${fact}; ${remedy}. ${several}`);
+}
+
+/** Notes that `op.txn` has taken the branches. */
+export function markNested(nested: Branches<Operations, Operations>): void {
+  if (nested instanceof BranchBuilder) nested.markUsed();
+}
+
 /** Rejects an accidental `await` of the builder, which calls `then` with two functions. */
-function checkNoAwait(operations: readonly unknown[]): void {
+function rejectsAwait(operations: readonly unknown[]): boolean {
   const [resolve, reject] = operations;
-  if (typeof resolve !== 'function') return;
+  if (typeof resolve !== 'function') return false;
   const error = new HoldfastError(
     'invalid-argument',
     'a transaction is not a promise: send it with commit(), and await that',
   );
   if (typeof reject !== 'function') throw error;
   reject(error);
+  return true;
 }
 
 function checkNoPromises(operations: readonly unknown[]): void {
@@ -144,6 +198,7 @@ class SentByCommit<Then extends Operations, Else extends Operations> implements 
   }
 
   commit(options: WriteOptions = {}): Promise<TransactionOutcome<Then, Else>> {
+    this.#branches.markUsed();
     return this.#rejection?.(options) ?? this.#send(options);
   }
 
@@ -174,12 +229,19 @@ class SentByCommit<Then extends Operations, Else extends Operations> implements 
  * @example
  * op.txn(branches().if(compare.absent('b')).then(op.put('b', '1')))
  */
-export function branches(): Branches<[], []> {
-  return new BranchBuilder<[], []>([], [], []);
+export function branches(): Branches<[], []>;
+export function branches(...none: readonly never[]): Branches<[], []> {
+  rejectArguments('branches', none);
+  return emptyBuilder();
+}
+
+function emptyBuilder(): BranchBuilder<[], []> {
+  const origin: Origin = { unused: new Set() };
+  return new BranchBuilder(new GrowingList(), new GrowingList(), new GrowingList(), origin);
 }
 
 export function transaction(commit: Commit, rejection?: Rejection): Transaction<[], []> {
-  return new SentByCommit(new BranchBuilder<[], []>([], [], []), commit, rejection);
+  return new SentByCommit(emptyBuilder(), commit, rejection);
 }
 
 /**

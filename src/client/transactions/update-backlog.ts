@@ -2,13 +2,19 @@
 import { CallWindow, REQUEST_WINDOW } from '../calls/call-window.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { Rejections } from '../calls/rejections.ts';
+import { fillsMemory, rejectionForMemory } from '../calls/waiting-memory.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
+
+/** What an update takes of the heap for its read and its swap. The first of each key starts. */
+const RUNNING_BYTES = 10_000;
 
 /**
  * The window only measures and rejects. No update waits for it, since the function of one update
  * may wait for another.
  */
 export class UpdateBacklog {
+  readonly #environment: ClientEnvironment;
   readonly #window: CallWindow;
   readonly #rejections: Rejections;
   /** The keys that have unfinished updates. */
@@ -20,11 +26,15 @@ export class UpdateBacklog {
   constructor({ environment, outage }: RegistryCalls, keys: { readonly size: number }) {
     this.#window = new CallWindow(environment, REQUEST_WINDOW);
     this.#rejections = new Rejections(environment, () => outage.rejection('timeout', 'update'));
+    this.#environment = environment;
     this.#keys = keys;
   }
 
   /** Counts a new update behind `ahead` others of its key, or rejects it. */
   enter(ahead: number, deadline: CallDeadline): Promise<never> | undefined {
+    if (fillsMemory(this.#updates, 0, this.#keys.size * RUNNING_BYTES)) {
+      return rejectionForMemory(this.#environment);
+    }
     if (this.#updates === 0) this.#window.resume();
     if (!this.#mayWait(ahead, deadline)) return this.#rejections.later();
     this.#updates++;

@@ -1,14 +1,13 @@
 /** `Registry.update`: a loop of swaps, with one queue for each key. */
 import { HoldfastError, jitteredBackoffMs, KIB, supports, type Backoff } from '../../base/index.ts';
 import type { ByteString, KeyTtl } from '../../registry/schema/index.ts';
-import { CallGate } from '../calls/call-gate.ts';
 import type { Key, Value } from '../api/common.ts';
 import type { RegistryRecord, UpdateOptions } from '../api/keys.ts';
 import type { Comparison, Operation } from '../api/transactions.ts';
-import { endAt, extend, partOf, type CallDeadline } from '../time/call-deadline.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { getLatest } from '../keys/key-reads.ts';
-import { registryClosed } from '../link/errors.ts';
+import { asUnknown, registryClosed } from '../link/errors.ts';
 import { abortError, pause, sharedController, WaitEnd } from '../time/waiting.ts';
 import { checkChange } from '../values/arguments.ts';
 import { encodeKey, textOf } from '../values/records.ts';
@@ -17,21 +16,19 @@ import { compare } from './compares.ts';
 import { holderOperation, putOperation, replaceOperation, rereadOperation } from './operations.ts';
 import { transaction, type Commit } from './transaction.ts';
 import { UpdateBacklog } from './update-backlog.ts';
+import { applied, recordOf, UpdateQueue } from './update-queue.ts';
+import type { Attempt, Change, Found, QueuedUpdate } from './update-queue.ts';
 import { UpdateTurns, type Holder, type TakeLock } from './update-turns.ts';
-
-type Found = RegistryRecord | undefined;
-type Next = Value | object | undefined;
-export type Change = (record: Found) => Next | Promise<Next>;
 
 const KEEP_TTL: KeyTtl = { ttlMs: 0, keepTtl: true };
 /** For conflicts with writers that take no turns, such as `put`. */
 const BACKOFF: Backoff = { firstMs: 2, maxMs: 125 };
+const NO_ABORT = new WaitEnd().signal;
 const LEVEL_RETRY_MS = 60_000;
 /** The share of its time that a read must leave for the swap. */
 const SWAP_SHARE = 0.3;
 /** With so much time left, one slow read is no reason to give up: it may have met a pause. */
 const SWAP_MS = 500;
-const ONE_AT_A_TIME = { min: 1, max: 1, isErratic: true };
 /** A swap does not send a longer value back, since both values must fit into one command. */
 const MAX_COMPARED_BYTES = 64 * KIB;
 
@@ -43,26 +40,24 @@ const DELAYS = {
   backoff: 'other writers kept changing the key',
 } as const;
 
-interface Update {
+interface Update extends QueuedUpdate {
   readonly key: Key;
   readonly name: ByteString;
-  readonly change: Change;
-  readonly options: UpdateOptions;
-  readonly deadline: CallDeadline;
   readonly end: WaitEnd;
   waitsFor: keyof typeof DELAYS;
 }
 
-/** The result of an update, or the record that another writer has stored first. */
-interface Attempt {
-  readonly isFinal: boolean;
-  readonly record: Found;
+/** What an update has read, and how its swap checks that. */
+interface Read {
+  readonly before: RegistryRecord;
+  readonly conditions: readonly Comparison[];
+  readonly readAtMs: number;
 }
 
 export class Updates {
   readonly #calls: RegistryCalls;
   readonly #commit: Commit;
-  readonly #gates = new Map<ByteString, CallGate>();
+  readonly #queues = new Map<ByteString, UpdateQueue>();
   readonly #backlog: UpdateBacklog;
   readonly #turns: UpdateTurns;
   readonly #closed = sharedController();
@@ -72,7 +67,7 @@ export class Updates {
 
   constructor(calls: RegistryCalls, commit: Commit, takeLock: TakeLock) {
     this.#turns = new UpdateTurns(calls.environment, takeLock);
-    this.#backlog = new UpdateBacklog(calls, this.#gates);
+    this.#backlog = new UpdateBacklog(calls, this.#queues);
     this.#calls = calls;
     this.#commit = commit;
   }
@@ -82,61 +77,56 @@ export class Updates {
     try {
       const name = encodeKey(key);
       checkChange(change);
-      const requested = this.#calls.deadline(options, 'update');
+      const deadline = this.#calls.deadline(options, 'update');
       // Rejects an invalid TTL also while the key exists.
       ttlOf(options);
-      const rejection = this.#backlog.enter(this.#gates.get(name)?.load ?? 0, requested);
-      return rejection ?? this.#enqueue(key, name, change, options, requested);
+      const rejection = this.#backlog.enter(this.#queues.get(name)?.gate.load ?? 0, deadline);
+      if (rejection !== undefined) return rejection;
+      const update: Update = {
+        key: typeof key === 'string' ? key : Uint8Array.from(key),
+        name,
+        change,
+        options: { ...options },
+        deadline,
+        end: new WaitEnd(),
+        waitsFor: 'queue',
+        phase: 'alone',
+      };
+      const work = this.#enqueue(update);
+      return options.signal === undefined ? work : untilAbort(update, work);
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
-  async #enqueue(
-    key: Key,
-    name: ByteString,
-    change: Change,
-    options: UpdateOptions,
-    requested: CallDeadline,
-  ): Promise<Found> {
-    const ownKey = typeof key === 'string' ? key : Uint8Array.from(key);
-    const ownOptions = { ...options };
-    const gate = this.#gateOf(name);
-    // Even a free gate is awaited, so that the writes of this tick are sent before the read.
-    const deadline = await (gate.tryEnter()
-      ? requested
-      : gate.wait(requested, options.timeout === undefined).catch((error: unknown) => {
-          this.#backlog.abandon(requested);
-          throw error;
-        }));
-    const update: Update = {
-      key: ownKey,
-      name,
-      change,
-      options: ownOptions,
-      deadline,
-      end: new WaitEnd(),
-      waitsFor: 'queue',
-    };
+  async #enqueue(update: Update): Promise<Found> {
+    const { name, deadline } = update;
+    const queue = this.#queueOf(name);
+    const { gate } = queue;
+    let sentAtMs: number | undefined;
     try {
-      this.#limit(update);
-      return await this.#run(update);
+      // Even a free gate is awaited, so that the writes of this tick are sent before the read.
+      sentAtMs = await (gate.tryEnter() ? undefined : queue.wait(update));
+    } catch (error) {
+      this.#backlog.abandon(deadline);
+      return recordOf(typeof update.phase === 'object' ? update.phase : { error });
+    }
+    try {
+      return typeof update.phase === 'object' ? recordOf(update.phase) : await this.#run(update);
     } finally {
-      update.end.dispose();
-      this.#turns.end(name);
-      gate.leave(deadline);
-      if (gate.isIdle) this.#gates.delete(name);
+      gate.leave(deadline, sentAtMs);
+      if (gate.isIdle) this.#queues.delete(name);
       this.#backlog.leave(deadline);
     }
   }
 
-  #gateOf(name: ByteString): CallGate {
-    let gate = this.#gates.get(name);
-    if (gate === undefined) {
-      gate = new CallGate(this.#calls.environment, ONE_AT_A_TIME, () => timedOut(name, 'queue'));
-      this.#gates.set(name, gate);
+  #queueOf(name: ByteString): UpdateQueue {
+    let queue = this.#queues.get(name);
+    if (queue === undefined) {
+      queue = new UpdateQueue(this.#calls.environment, () => timedOut(name, 'queue'));
+      this.#queues.set(name, queue);
     }
-    return gate;
+    return queue;
   }
 
   /** Ends the updates that wait. */
@@ -145,26 +135,34 @@ export class Updates {
   }
 
   #limit(update: Update): void {
-    const { environment } = this.#calls;
     const { name, options, deadline } = update;
     const { signal } = options;
     update.end
       .onAbortOf(signal, () => abortError(signal!, `the update of '${textOf(name)}'`))
       .onAbortOf(this.#closed.signal, registryClosed);
-    endAt(deadline, update.end, environment, () => timedOut(name, update.waitsFor));
+    deadline.limit(update.end, () => timedOut(name, update.waitsFor));
   }
 
   async #run(update: Update): Promise<Found> {
+    try {
+      this.#limit(update);
+      return await this.#untilFinal(update);
+    } finally {
+      update.end.dispose();
+      this.#turns.end(update.name);
+    }
+  }
+
+  async #untilFinal(update: Update): Promise<Found> {
     const { environment } = this.#calls;
     const { name, end, deadline } = update;
-    const leftMs = (): number => deadline.deadlineMs - environment.now();
     let record: Found;
     for (let losses = 0; ; losses++) {
       end.throwIfEnded();
       const takesTurn = this.#turns.begin(name);
       if (takesTurn) {
         update.waitsFor = 'backoff';
-        const turn = this.#turns.take(name, leftMs(), () => end.error === undefined);
+        const turn = this.#turns.take(name, deadline.leftMs(), () => end.error === undefined);
         await this.#backlog.pausedFor(end.race(turn));
       } else if (losses > 1) {
         const delayMs = jitteredBackoffMs(BACKOFF, losses - 2, environment.random());
@@ -175,7 +173,7 @@ export class Updates {
       const attempt = await this.#attempt(update, record);
       ({ record } = attempt);
       if (attempt.isFinal) return record;
-      this.#turns.noteLoss(name, losses + 1, 1 - leftMs() / deadline.timeoutMs!);
+      this.#turns.noteLoss(name, losses + 1, 1 - deadline.leftMs() / deadline.timeoutMs);
     }
   }
 
@@ -183,15 +181,10 @@ export class Updates {
   async #read(update: Update): Promise<Found> {
     const { environment } = this.#calls;
     const sinceMs = environment.now();
-    const record = await getLatest(
-      this.#calls,
-      update.name,
-      'linearizable',
-      this.#nextDeadline(update),
-    );
-    extend(update.deadline, environment);
-    const leftMs = update.deadline.deadlineMs - environment.now();
-    const isSlow = leftMs < SWAP_SHARE * (update.deadline.deadlineMs - sinceMs);
+    const record = await getLatest(this.#calls, update.name, 'linearizable', nextDeadline(update));
+    const { deadline } = update;
+    const leftMs = deadline.hasTimeLeft() ? deadline.deadlineMs - environment.now() : 0;
+    const isSlow = leftMs === 0 || leftMs < SWAP_SHARE * (deadline.deadlineMs - sinceMs);
     const wasSlowBefore = sinceMs >= this.#slowAtMs;
     this.#slowAtMs = isSlow ? Math.min(this.#slowAtMs, environment.now()) : Infinity;
     if (isSlow && (wasSlowBefore || leftMs < SWAP_MS))
@@ -200,21 +193,27 @@ export class Updates {
   }
 
   async #attempt(update: Update, before: Found): Promise<Attempt> {
-    const { key, options, end } = update;
-    const { link, environment } = this.#calls;
-    const keepsTtl = before?.expiresAt !== undefined;
+    const { key, name, options, end } = update;
     // These copy the value, which the function may alter.
-    const conditions = keepsTtl ? sameContent(key, before) : sameRevision(key, before);
-    const readAtMs = environment.now();
+    const conditions = hasTtl(before) ? sameContent(key, before!) : sameRevision(key, before);
+    const readAtMs = this.#calls.environment.now();
     end.throwIfEnded();
     update.waitsFor = 'change';
-    const changed = Promise.resolve(before).then(update.change);
-    const value = await this.#backlog.pausedFor(end.race(changed));
-    if (value === undefined || value === before) return { isFinal: true, record: before };
+    const value = await this.#backlog.pausedFor(end.race(applied(update, before)));
+    if (value === undefined) return { isFinal: true, record: before };
     update.waitsFor = 'backoff';
     if (before === undefined) {
       return await this.#swap(update, conditions, putOperation(key, value, options));
     }
+    const store = (last: Value | object): Promise<Attempt> =>
+      this.#replace(update, { before, conditions, readAtMs }, last);
+    return await this.#queues.get(name)!.swap(update, before, value, store);
+  }
+
+  async #replace(update: Update, read: Read, value: Value | object): Promise<Attempt> {
+    const { before, conditions, readAtMs } = read;
+    const { link, environment } = this.#calls;
+    const keepsTtl = hasTtl(before);
     const mayLackLevel = keepsTtl && !supports(link.level ?? 0, 'keepTtl');
     if (!mayLackLevel || environment.now() >= this.#lacksLevelUntilMs) {
       try {
@@ -226,7 +225,7 @@ export class Updates {
       }
     }
     const put = replaceOperation(before, value, ttlLeft(before, environment.now() - readAtMs));
-    return await this.#swap(update, sameRevision(key, before), put);
+    return await this.#swap(update, sameRevision(update.key, before), put);
   }
 
   async #swap(
@@ -236,7 +235,7 @@ export class Updates {
   ): Promise<Attempt> {
     const { session } = update.options;
     const send: Commit = (encode, needsSession, options) =>
-      this.#commit(encode, needsSession, options, this.#nextDeadline(update));
+      this.#commit(encode, needsSession, options, nextDeadline(update));
     const commit = async (...reads: Operation<Holder>[]): Promise<Attempt> => {
       const { succeeded, results } = await transaction(send)
         .if(...conditions)
@@ -257,12 +256,23 @@ export class Updates {
       return result;
     }
   }
+}
 
-  /** Returns the deadline of an update's next request. Throws if the update has ended. */
-  #nextDeadline({ end, deadline }: Update): CallDeadline {
-    end.throwIfEnded();
-    return partOf(deadline, this.#calls.environment.now());
-  }
+/** Returns the deadline of an update's next request. Throws if the update has ended. */
+function nextDeadline({ end, deadline, phase }: Update): CallDeadline {
+  end.throwIfEnded();
+  return deadline.part(1, phase === 'joined' && deadline.signal ? NO_ABORT : deadline.signal);
+}
+
+/** A shared swap goes on for the other updates when the signal of its sender aborts. */
+function untilAbort(update: Update, work: Promise<Found>): Promise<Found> {
+  return new Promise((resolve, reject) => {
+    update.end.signal.addEventListener('abort', () => {
+      const isAborted = update.options.signal!.aborted;
+      if (isAborted && update.phase === 'joined') reject(asUnknown(update.end.error));
+    });
+    work.then(resolve, reject);
+  });
 }
 
 function timedOut(name: ByteString, waitsFor: keyof typeof DELAYS): HoldfastError {
@@ -282,6 +292,10 @@ function isRejected(error: unknown, ...codes: readonly string[]): boolean {
  */
 function ttlLeft({ ttlMs = 0 }: RegistryRecord, passedMs: number): KeyTtl {
   return { ttlMs: Math.max(1, Math.floor(ttlMs - passedMs)) };
+}
+
+function hasTtl(record: Found): boolean {
+  return record?.untilClusterTime !== undefined;
 }
 
 function sameRevision(key: Key, before: Found): readonly Comparison[] {

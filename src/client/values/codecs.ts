@@ -127,18 +127,33 @@ function schemaCodec<T>(schema: AnySchema<T>): Codec<T> {
   const parse = (value: unknown): T => checked(() => parseWith(schema, value));
   const decode = jsonDecoder(parse);
   if (isZod4(schema)) {
-    const unparse = (value: T): unknown => checked(() => checkedOf(z.safeEncode(schema, value)));
-    return { encode: (value) => jsonBytes(unparse(value)), decode };
+    const unparse = (value: T): Uint8Array =>
+      jsonBytes(checked(() => checkedOf(z.safeEncode(schema, value))));
+    const encode = (value: T): Uint8Array => {
+      const bytes = unparse(value);
+      // Before 4.1, zod runs a transform forwards when it encodes. This compares values and not
+      // JSON, since a codec may encode one value differently each time, as one that encrypts does.
+      const read = decode(bytes);
+      if (isDeepStrictEqual(read, value) || isDeepStrictEqual(decode(unparse(read)), read))
+        return bytes;
+      throw repeatedTransform();
+    };
+    return { encode, decode };
   }
   const encode = (value: T): Uint8Array => {
     const bytes = jsonBytes(parse(value));
     // Check that the value survives a round trip. Standard Schema cannot reverse a transform, so
     // the transform would run again on each read.
     if (isDeepStrictEqual(jsonIn(jsonBytes(decode(bytes))), jsonIn(bytes))) return bytes;
-    const why = 'its transform changes a value again on each read';
-    throw unusableSchema(new Error(`${why}. Remove the transform, or use \`z.codec\` of zod 4`));
+    throw repeatedTransform();
   };
   return { encode, decode };
+}
+
+function repeatedTransform(): HoldfastError {
+  const why = 'its transform changes a value again on each read';
+  const remedy = 'Remove the transform, or use `z.codec` of zod 4.1 or later';
+  return unusableSchema(new Error(`${why}. ${remedy}`));
 }
 
 function reasonIn(error: unknown): string {

@@ -3,6 +3,8 @@
  * such as functions or `NaN`; this module rejects them.
  */
 
+const INSTANCE_ERRORS = new WeakSet<Error>();
+
 /**
  * Serializes the value of a key, a map or a table, or the data of a job. Undefined properties are
  * left out. `keys.put` calls this in `apply`, so a change of a rule or a text needs a new level.
@@ -25,7 +27,14 @@ function reject(this: Readonly<Record<string, unknown>>, name: string, value: un
   const defect = defectOf(this[name], name, isItem);
   if (defect === undefined) return value;
   const part = isItem ? `[${name}]` : `'${name}'`;
-  throw new TypeError(`${name === '' ? 'it' : part} is ${defect}`);
+  const error = new TypeError(`${name === '' ? 'it' : part} is ${defect}`);
+  if (typeof this[name] === 'object') INSTANCE_ERRORS.add(error);
+  throw error;
+}
+
+/** Whether `jsonText` threw this error for an object that is not plain, such as a `Date`. */
+export function isAboutInstance(error: unknown): boolean {
+  return INSTANCE_ERRORS.has(error as Error);
 }
 
 /** Describes a part that JSON would drop or alter. Returns undefined for any other. */

@@ -288,6 +288,14 @@ const TYPES: ReadonlyMap<string, 'boolean' | 'string' | 'function'> = new Map([
   ['validate', 'function'],
 ]);
 
+/** The options whose absence selects everything. Undefined is then most likely a mistake. */
+const SELECTORS: ReadonlySet<string> = new Set(['key', 'prefix', 'topic']);
+
+function undefinedSelector(name: string): HoldfastError {
+  const remedy = 'give it a value, or omit the option to select everything';
+  return new HoldfastError('invalid-argument', `${name} is undefined: ${remedy}`);
+}
+
 /**
  * Checks that all option names are valid for this kind of call, and their types.
  * @param kind undefined in code that several calls share: the options of all calls are then
@@ -323,6 +331,7 @@ function checkTypes(options: object, known: OptionNames): boolean {
 }
 
 function checkType(name: string, value: unknown): void {
+  if (value === undefined && SELECTORS.has(name)) throw undefinedSelector(name);
   const type = TYPES.get(name);
   if (type === undefined || typeof value === type || value === undefined || value === null) return;
   const wanted = type === 'boolean' ? 'true or false' : `a ${type}`;

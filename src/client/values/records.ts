@@ -158,11 +158,11 @@ class ReadRecord implements RegistryRecord {
   readonly modRevision: number;
   readonly version: number;
   readonly session: number | undefined;
-  readonly expiresAt: number | undefined;
+  readonly untilClusterTime: number | undefined;
   readonly ttlMs: number | undefined;
   readonly lock: LockRef | undefined;
   readonly node: string;
-  readonly time: number;
+  readonly clusterTime: number;
 
   /** @param value the record's value, as a copy that the user may keep */
   constructor(
@@ -179,12 +179,12 @@ class ReadRecord implements RegistryRecord {
     this.version = record.version;
     this.session = record.session === 0 ? undefined : record.session;
     const { expiresAt } = record;
-    this.expiresAt = expiresAt;
+    this.untilClusterTime = expiresAt;
     this.ttlMs =
       expiresAt === undefined || now === undefined ? undefined : Math.max(expiresAt - now, 0);
     this.lock = lock === undefined ? undefined : lockRef(lock);
     this.node = textOf(record.node);
-    this.time = record.time;
+    this.clusterTime = record.time;
   }
 
   get keyBytes(): Uint8Array {
@@ -193,6 +193,15 @@ class ReadRecord implements RegistryRecord {
 
   text(): string {
     return decoder.decode(this.value);
+  }
+
+  toString(): string {
+    return this.text();
+  }
+
+  valueOf(): never {
+    const remedy = 'read the value with record.text() or record.json(), or count with increment()';
+    throw usedAsValue(this.key, remedy);
   }
 
   json(): unknown {
@@ -206,6 +215,22 @@ class ReadRecord implements RegistryRecord {
   as<T>(codec: Codec<T>): T {
     return codec.decode(this.value);
   }
+}
+
+/** Returns a record that differs only in its value. */
+export function withValue(record: RegistryRecord, value: Value | object): RegistryRecord {
+  const { createRevision, modRevision, version, session = 0, ttlMs = 0 } = record;
+  const { untilClusterTime: expiresAt, clusterTime: time } = record;
+  const [key, node] = [bytesToByteString(record.keyBytes), utf8ToByteString(record.node)];
+  const fields = { key, createRevision, modRevision, version, session, expiresAt, node, time };
+  const now = expiresAt && expiresAt - ttlMs;
+  return new ReadRecord(fields as KeyRecord, encodeValue(value), record.lock as LockHolder, now);
+}
+
+/** Rejects arithmetic and `+`, which in JavaScript would give NaN or text without an error. */
+export function usedAsValue(key: string, remedy: string): HoldfastError {
+  const fact = `the record of '${key}' was used as its value`;
+  return new HoldfastError('invalid-argument', `${fact}: ${remedy}`);
 }
 
 export function lockRef(holder: LockHolder): LockRef {

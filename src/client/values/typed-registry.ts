@@ -30,6 +30,7 @@ import type {
   WatchProgressOptions,
 } from '../api/watches.ts';
 import { checkChange } from './arguments.ts';
+import { usedAsValue } from './records.ts';
 
 class DecodedRecord<T> implements TypedRecord<T> {
   readonly record: RegistryRecord;
@@ -52,6 +53,10 @@ class DecodedRecord<T> implements TypedRecord<T> {
   get data(): T {
     this.#decoded ??= { data: this.#codec.decode(this.record.value) };
     return this.#decoded.data;
+  }
+
+  valueOf(): never {
+    throw usedAsValue(this.key, 'read the value from record.data');
   }
 }
 

@@ -8,26 +8,18 @@ import type { Reading } from './majority-state.ts';
 /** Asks the member with this id to compare the state machines of all members. */
 export type CompareMachines = (id: string) => Promise<StateVerification | undefined>;
 
-/**
- * Asks the member `id` to compare the state machines of all members. Returns undefined if its
- * release does not support user-defined state machines.
- */
+/** Asks the member `id` to compare the state machines of all members. */
 export async function compareMachines(
   members: Pick<MemberCalls, 'call' | 'environment'>,
   id: string,
   values: boolean,
   deadline: CallDeadline,
 ): Promise<StateVerification | undefined> {
-  const timeoutMs = Math.max(1, deadline.deadlineMs - members.environment.now());
+  const timeoutMs = deadline.leftMs();
   const diagnostic = { type: 'machines', timeoutMs, values } as const;
-  try {
-    const { response } = await members.call(id, { type: 'examine', diagnostic }, deadline);
-    if (response.type !== 'ok') return undefined;
-    return JSON.parse(new TextDecoder().decode(response.payload)) as StateVerification;
-  } catch (error) {
-    if (error instanceof HoldfastError && error.code === 'wrong-version') return undefined;
-    throw error;
-  }
+  const { response } = await members.call(id, { type: 'examine', diagnostic }, deadline);
+  if (response.type !== 'ok') return undefined;
+  return JSON.parse(new TextDecoder().decode(response.payload)) as StateVerification;
 }
 
 /**

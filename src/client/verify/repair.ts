@@ -9,11 +9,11 @@ import type { RegistrySettings } from '../values/settings.ts';
 import type { Session, SessionOptions } from '../api/sessions.ts';
 import type { ClientHashTree } from './hash-tree.ts';
 import { compareMachines } from './machines.ts';
-import { MEMBER_QUERY_MS, Verify, type VerifySettings } from './verify.ts';
+import { MEMBER_QUERY_MS, Verify } from './verify.ts';
 import { abortError, pause } from '../time/waiting.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { ReplicaCare, Verification, VerifyOptions } from '../api/verify.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { fixedDeadline, type CallDeadline } from '../time/call-deadline.ts';
 
 const DEFAULT_TIMEOUT_MS = 60_000;
 const MAX_DIFFERENCES = 100;
@@ -39,13 +39,13 @@ export class ReplicaRepair implements ReplicaCare {
   async verify(options: VerifyOptions = {}): Promise<Verification> {
     knownOptions('verify', options);
     const { quick = false, maxDifferences = MAX_DIFFERENCES, onProgress } = options;
-    const { values = false, from } = options;
-    const deadline = { ...this.#deadline(options, DEFAULT_TIMEOUT_MS), signal: options.signal };
+    const { values = false, from, signal } = options;
+    const deadline = this.#deadline(options, DEFAULT_TIMEOUT_MS);
     const calls = {
       machines: (id: string) => compareMachines(this.#members, id, values, deadline),
       hashTree: this.#registry.hashTree,
       members: this.#members,
-      openSession: ({ signal }: VerifySettings['deadline']) =>
+      openSession: () =>
         this.#registry.openSession({
           label: 'verify',
           ...(signal === undefined ? {} : { signal }),
@@ -57,6 +57,7 @@ export class ReplicaRepair implements ReplicaCare {
       from,
       maxDifferences: wholeNumber(maxDifferences, 'maxDifferences'),
       deadline,
+      signal,
       progress: (progress) => unawaited('`onProgress` of `verify`', onProgress?.(progress)),
     }).run();
   }
@@ -78,13 +79,13 @@ export class ReplicaRepair implements ReplicaCare {
     await this.#maintain(id, 'reinstall', deadline);
     for (;;) {
       const status = await this.#members
-        .status(id, this.#attemptDeadline(deadline))
+        .status(id, deadline.atMost(MEMBER_QUERY_MS))
         .catch(() => undefined);
       const isNew = status !== undefined && status.storeId !== before.storeId;
       if (isNew && status.role !== 'joining' && roles.includes(roleIn(status, id))) return;
-      const { signal, deadlineMs } = deadline;
+      const { signal } = deadline;
       if (signal?.aborted === true) throw abortError(signal, `waiting for ${id} to rejoin`);
-      if (this.#members.environment.now() >= deadlineMs) {
+      if (!deadline.hasTimeLeft()) {
         const remedy = 'wait until `holdfast status` shows that it has, then verify again';
         const text = `${id} was wiped, and rejoins by itself, but has not yet: ${remedy}`;
         throw new HoldfastError('timeout', text, { outcome: 'unknown' });
@@ -108,12 +109,7 @@ export class ReplicaRepair implements ReplicaCare {
     knownOptions('verify', options);
     const timeout = options?.timeout;
     const timeoutMs = timeout === undefined ? defaultMs : parseDuration(timeout, 'timeout');
-    return { deadlineMs: this.#members.environment.now() + timeoutMs, signal: options?.signal };
-  }
-
-  #attemptDeadline({ deadlineMs, signal }: CallDeadline): CallDeadline {
-    const now = this.#members.environment.now();
-    return { deadlineMs: Math.min(deadlineMs, now + MEMBER_QUERY_MS), signal };
+    return fixedDeadline(this.#members.environment, timeoutMs, options?.signal);
   }
 }
 

@@ -14,7 +14,7 @@ import { withRecords, type ReadRecord } from './differing-records.ts';
 import { abortError, pause } from '../time/waiting.ts';
 import type { Session } from '../api/sessions.ts';
 import type { Verification, VerifiedMember, VerifyProgress } from '../api/verify.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { fixedDeadline, type CallDeadline } from '../time/call-deadline.ts';
 
 export interface VerifyHost {
   readonly hashTree: Pick<
@@ -23,7 +23,7 @@ export interface VerifyHost {
   >;
   readonly members: Pick<MemberCalls, 'members' | 'status' | 'environment'>;
   readonly machines: CompareMachines;
-  readonly openSession: (deadline: VerifySettings['deadline']) => Promise<Session>;
+  readonly openSession: () => Promise<Session>;
 }
 
 export interface VerifySettings {
@@ -31,8 +31,9 @@ export interface VerifySettings {
   readonly maxDifferences: number;
   readonly values: boolean;
   readonly from?: string | undefined;
-  /** The caller's deadline and signal. */
-  readonly deadline: CallDeadline & { readonly signal: AbortSignal | undefined };
+  readonly deadline: CallDeadline;
+  /** The signal of that deadline, for calls that take options. */
+  readonly signal?: AbortSignal | undefined;
   readonly progress: (progress: VerifyProgress) => void;
 }
 
@@ -61,12 +62,10 @@ export class Verify {
   readonly #settings: VerifySettings;
   #members: readonly MemberStatus[] = [];
   #ready = 0;
-  readonly #timeoutMs: number;
 
   constructor(host: VerifyHost, settings: VerifySettings) {
     this.#host = host;
     this.#settings = settings;
-    this.#timeoutMs = Math.ceil(this.#leftMs());
   }
 
   async run(): Promise<Verification> {
@@ -74,10 +73,10 @@ export class Verify {
       return await this.#verified();
     } catch (error) {
       const isOver = error instanceof HoldfastError && error.code === 'timeout';
-      if (!isOver || this.#leftMs() >= 1) throw error;
+      if (!isOver || this.#settings.deadline.leftMs() > 1) throw error;
       // Replace the timeout error, whose message shows only the time that was left for the last
       // call, not the total timeout.
-      const late = `the replicas were not compared within ${this.#timeoutMs} ms`;
+      const late = `the replicas were not compared within ${this.#settings.deadline.timeoutMs} ms`;
       throw new HoldfastError('timeout', `${late}: allow more time`, { cause: error });
     }
   }
@@ -86,7 +85,7 @@ export class Verify {
     const { deadline } = this.#settings;
     this.#members = await this.#host.members.members(deadline);
     this.#report('locking');
-    await using session = await this.#host.openSession(deadline);
+    await using session = await this.#host.openSession();
     const point = await this.#lock(session);
     try {
       this.#report('hashing');
@@ -106,7 +105,7 @@ export class Verify {
    */
   async #lock(session: Session): Promise<Point> {
     const { hashTree } = this.#host;
-    const { quick, deadline } = this.#settings;
+    const { quick } = this.#settings;
     for (let round = 0; ; round++) {
       if (!quick) await this.#reset();
       try {
@@ -120,7 +119,7 @@ export class Verify {
         'another verification is running: verify again once it has ended',
         'locked',
       );
-      await this.#pause(round, deadline.signal);
+      await this.#pause(round);
     }
   }
 
@@ -166,7 +165,7 @@ export class Verify {
       const given = {
         ...this.#callOptions(),
         session,
-        timeout: Math.max(this.#leftMs(), MEMBER_QUERY_MS),
+        timeout: Math.max(this.#settings.deadline.leftMs(), MEMBER_QUERY_MS),
       };
       const now = await this.#host.hashTree.lock(given);
       return now.type === 'ok' && now.index === point.index;
@@ -186,8 +185,9 @@ export class Verify {
         this.#report('hashing');
         return { member, ...reading };
       }
-      if (this.#leftMs() <= 0) return { member, type: 'behind', note: attempts.note };
-      await this.#pause(round, this.#settings.deadline.signal);
+      if (!this.#settings.deadline.hasTimeLeft())
+        return { member, type: 'behind', note: attempts.note };
+      await this.#pause(round);
       this.#throwIfAborted();
     }
   }
@@ -282,22 +282,18 @@ export class Verify {
     this.#settings.progress({ step, ready: this.#ready, members: this.#members.length });
   }
 
-  #leftMs(): number {
-    return this.#settings.deadline.deadlineMs - this.#host.members.environment.now();
-  }
-
   #askDeadline(timeoutMs = MEMBER_QUERY_MS): CallDeadline {
-    const now = this.#host.members.environment.now();
-    return { deadlineMs: now + timeoutMs, signal: this.#settings.deadline.signal };
+    return fixedDeadline(this.#host.members.environment, timeoutMs, this.#settings.deadline.signal);
   }
 
   #callOptions(): { readonly timeout: number; readonly signal?: AbortSignal } {
-    const { signal } = this.#settings.deadline;
-    const timeout = Math.max(1, Math.ceil(this.#leftMs()));
+    const { signal, deadline } = this.#settings;
+    const timeout = Math.ceil(deadline.leftMs());
     return signal === undefined ? { timeout } : { timeout, signal };
   }
 
-  #pause(round: number, signal: AbortSignal | undefined): Promise<void> {
+  #pause(round: number): Promise<void> {
+    const { signal } = this.#settings.deadline;
     return pause(backoffMs(POLL_BACKOFF, round), this.#host.members.environment, signal);
   }
 
@@ -308,7 +304,7 @@ export class Verify {
 
   #throwIfOver(why: string, code: 'locked'): void {
     this.#throwIfAborted();
-    if (this.#leftMs() <= 0) throw new HoldfastError(code, why);
+    if (!this.#settings.deadline.hasTimeLeft()) throw new HoldfastError(code, why);
   }
 }
 

@@ -44,7 +44,10 @@ export function openWatch<Item>(
   kept?: ReadKept,
 ): Watch<Item> {
   const { seenRevision } = calls;
-  return new WatchStream({ calls, subject, append, from, seenRevision, signal, kept });
+  const stream = new WatchStream({ calls, subject, append, from, seenRevision, signal, kept });
+  // The node chooses the first revision after a read barrier, which a write could overtake.
+  if (from === 0) calls.holdWritesFor(stream.started);
+  return stream;
 }
 
 /** Watches the keys from `start` (inclusive) to `end` (exclusive), from a revision on. */

@@ -171,15 +171,13 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   async progress(options: ReadOptions = {}): Promise<number> {
     const deadline = this.#options.calls.deadline(options);
     const revision = await this.#options.calls.revision(options);
-    const { environment } = this.#options.calls;
     const late = `events up to revision ${revision} did not arrive or were not consumed in time`;
-    const end = new WaitEnd()
-      .onAbortOf(options.signal, () => new HoldfastError('aborted', 'aborted by its signal'))
-      .after(
-        Math.max(0, deadline.deadlineMs - environment.now()),
-        environment,
-        () => new HoldfastError('timeout', `${late}: keep reading the watch, or raise \`timeout\``),
-      );
+    const remedy = 'keep reading the watch, or raise `timeout`';
+    const end = new WaitEnd().onAbortOf(
+      options.signal,
+      () => new HoldfastError('aborted', 'aborted by its signal'),
+    );
+    deadline.limit(end, () => new HoldfastError('timeout', `${late}: ${remedy}`));
     const waiting = new Promise<number>((resolve, reject) => {
       this.#awaitProgress({ revision, resolve, reject }, end.signal);
     });

@@ -1,63 +1,13 @@
 /** The public types of `Holdfast.service`. */
 import type { HoldfastError } from '../../base/index.ts';
-import type { Discover, Jobs, LoginOptions, Registry } from '../../client/index.ts';
-import type { LogStore } from '../../log-store/index.ts';
+import type { Jobs, Registry } from '../../client/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import type { LeadershipOptions, NodeLeadership } from '../leaderships.ts';
 import type { LocalDefinition } from '../local-machines.ts';
-import type { StopOptions } from '../registry-node.ts';
-import type { ReplicaSetup } from '../replica/options.ts';
+import type { StopOptions } from '../handle.ts';
 import type { Drain } from '../shutdown/drains.ts';
-import type { ShutdownOptions } from '../shutdown/options.ts';
-
-/**
- * The options of `Holdfast.service`: these, those of a replica, and the login of a client. Most
- * services need none. An option overrides the environment variable of the same name.
- */
-export interface ServiceOptions
-  extends
-    Partial<
-      Omit<
-        ReplicaSetup,
-        'discover' | 'clusterName' | 'signal' | 'routes' | 'environment' | 'isBackground' | 'store'
-      >
-    >,
-    LoginOptions {
-  /**
-   * Makes the process a replica, which finds the others there. With `'local'`, the default in
-   * development, the processes of this machine share one store.
-   */
-  readonly discover?: Discover | undefined;
-  /** Makes the process a client of the cluster at these addresses, each as `host:port`. */
-  readonly endpoints?: readonly string[] | undefined;
-  /**
-   * The data directory. By default the processes of one machine use `.holdfast/NAME` in the
-   * project, and replicas keep the data in memory.
-   */
-  readonly data?: string | undefined;
-  /**
-   * The log store in the data directory: by default the one that is there, or else `'file'`. Naming
-   * another one moves the data. A function gets a folder in that directory, and returns a store of
-   * your own. An instance keeps its data at its own path.
-   */
-  readonly store?:
-    | 'file'
-    | 'sqlite'
-    | 'level'
-    | ((directory: string) => LogStore)
-    | LogStore
-    | undefined;
-  /**
-   * Runs the node in a Worker, so that a busy event loop delays only this process's own calls. It
-   * takes no `machines`, and no function or instance as `store`, `discover` or `backups`. A client
-   * ignores it.
-   */
-  readonly thread?: boolean | undefined;
-  /** As in `Holdfast.start`, but on by default. The signals are taken from the start on. */
-  readonly shutdown?: boolean | ShutdownOptions;
-}
 
 /** What `HoldfastService.status` returns. */
 export interface ServiceStatus {

@@ -3,23 +3,29 @@ import { isMainThread } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
 import { NodeLogger } from '../../node/index.ts';
 import { systemTimers } from '../../system/index.ts';
+import type { LogStore } from '../../log-store/index.ts';
 import { copyProcessWarnings, loggingTo } from '../client-log.ts';
-import { thisHost } from '../host.ts';
+import { admitSetup } from '../setup/admit.ts';
+import { thisHost, type Host } from '../setup/host.ts';
+import { resolveSetup, type Context } from '../setup/resolve.ts';
+import { inThread } from '../thread/service-thread.ts';
 import { addDrain, type Drain, type ShutdownHook } from '../shutdown/drains.ts';
 import { resolveShutdown } from '../shutdown/options.ts';
 import { Participant, type StartedNode } from '../shutdown/participant.ts';
 import { startWithShutdown } from '../shutdown/process-shutdown.ts';
 import { RESTART_MS } from '../shutdown/watchers.ts';
-import { endPreview, isPreview, withEnvFiles } from '../vite.ts';
-import type { HoldfastService, ServiceOptions } from './api.ts';
-import type { Backend } from './backend.ts';
-import { backendOf } from './backends.ts';
+import { endPreview, isPreview, withEnvFiles } from '../setup/vite.ts';
+import type { HoldfastService } from './api.ts';
+import type { ServiceOptions } from '../setup/options.ts';
+import type { Backend } from '../backends/backend.ts';
+import { backendOf } from '../backends/backend-of.ts';
 import { backgroundEnvironment, keeperOf } from './lifetime.ts';
 import { closeEndedSessions, noteEndedSessions } from './ended-sessions.ts';
+import { movableClock } from './movable-clock.ts';
 import { Reloads, type Script } from './reloads.ts';
 import { Service, type ServiceHost } from './service.ts';
-import { locationLog } from './store-option.ts';
-import { withVariables } from './variables.ts';
+import { describeInstance, locationLog } from '../setup/storage.ts';
+import { withVariables } from '../setup/variables.ts';
 
 /** Other copies of the package read this, so a later release may only add members. */
 interface Entry {
@@ -29,6 +35,8 @@ interface Entry {
   /** Set in development. */
   readonly reloads?: Pick<Reloads, 'runs'>;
 }
+
+type ServiceContext = Required<Context> & { readonly log: NodeLogger };
 
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 const UNSTARTED_REPLICA =
@@ -54,16 +62,17 @@ export function serviceNamed(
     const rule = `a name like 'shop': 1 to 64 letters or digits, with "-", "_" or "." between`;
     throw new HoldfastError('invalid-argument', `Holdfast.service takes ${rule}`);
   }
+  const host = thisHost();
   const known = entries().get(name);
   const isCurrent = known !== undefined && known.service.status().phase !== 'stopped';
-  const entry = isCurrent ? known : newEntry(name, options ?? known?.options ?? {});
+  const entry = isCurrent ? known : newEntry(name, options ?? known?.options ?? {}, host);
   entries().set(name, entry);
-  if (options !== undefined) warnOfChanges(entry, options);
+  if (options !== undefined) checkSameOptions(entry, options, host);
   entry.reloads?.runs(caller());
   return entry.service;
 }
 
-function newEntry(name: string, options: ServiceOptions): Entry {
+function newEntry(name: string, options: ServiceOptions, host: Host): Entry {
   const log = new NodeLogger(options);
   const service: Service = new Service(
     name,
@@ -71,7 +80,7 @@ function newEntry(name: string, options: ServiceOptions): Entry {
     processHost(name, options, log, () => service),
   );
   if (log.isRedirected) void service.stopped.then(copyProcessWarnings(log));
-  const { isTest, isBuild, isDevelopment } = thisHost();
+  const { isTest, isBuild, isDevelopment } = host;
   if (!isTest && !isBuild) warnIfNotStarted(service, log);
   if (!isDevelopment) return { service, options, log };
   const reloads = new Reloads((text) => log.write('warn', text));
@@ -92,27 +101,21 @@ function processHost(
     service().registry.functions.endWithin(forMs);
   const isScript = (): boolean => !service().isServer;
   let started: StartedNode | undefined;
+  /** As the last start has found it. A program may load its variables after its imports. */
+  let host: Host;
   return {
-    // Copies, since `moveTo` overwrites them.
-    environment: loggingTo(log, backgroundEnvironment),
-    timers: { ...systemTimers },
+    ...movableClock({ environment: loggingTo(log, backgroundEnvironment), timers: systemTimers }),
     log,
     keepAlive: keeperOf(() => void service().stop()),
     backend() {
-      const { isBuild, isDevelopment } = thisHost();
-      if (isBuild) return undefined;
-      const variables = isDevelopment ? withEnvFiles(process.env) : process.env;
-      const chosen = withVariables(options, variables, (text) => log.write('warn', text));
-      log.configure(chosen);
-      const backend = backendOf(name, chosen, log, service().isServer);
-      locationLog(chosen, log)('info', `${name} ${backend.description}`);
-      if (backend.mode === 'replica' && !service().isServer) log.write('warn', UNSTARTED_REPLICA);
-      return backend;
+      host = thisHost();
+      if (host.isBuild) return undefined;
+      return chooseBackend(options, { service: name, host, log }, service().isServer);
     },
     async supervise(backend, start) {
       const { stop, shared } = backend;
       if (shutdown === undefined) return await start();
-      const returnWork = restartOf(service(), backend);
+      const returnWork = host.isProduction ? undefined : restartOf(service(), backend);
       started = await startWithShutdown(
         new Participant({ ...shutdown, besideListeners, isScript, returnWork }, stop, log),
         start,
@@ -128,11 +131,29 @@ function processHost(
   };
 }
 
+function chooseBackend(given: ServiceOptions, context: ServiceContext, isServer: boolean): Backend {
+  const { service: name, host, log } = context;
+  const variables = host.isDevelopment ? withEnvFiles(process.env) : process.env;
+  const options = withVariables(given, variables, log.warn);
+  const { thread = false } = options;
+  if (typeof thread !== 'boolean' && options.endpoints === undefined) {
+    const text = 'thread must be true or false: a service starts its own Worker';
+    throw new HoldfastError('invalid-argument', text);
+  }
+  log.configure(options);
+  const setup = admitSetup(resolveSetup(options, context), log, isServer);
+  const here = backendOf(setup, log);
+  const backend = thread ? inThread(here, setup, log) : here;
+  locationLog(log)('info', `${name} ${backend.description}`);
+  if (setup.mode === 'replica' && !isServer) log.warn(UNSTARTED_REPLICA);
+  return backend;
+}
+
 /** Returns `ShutdownSettings.returnWork`. A replica has data to hand over, in development too. */
 function restartOf(service: Service, { mode, shared }: Backend): (() => void) | undefined {
   const { jobs, options, registry } = service;
   const hasOwnSignals = Object(options.shutdown).signals !== undefined;
-  if (mode === 'replica' || hasOwnSignals || thisHost().isProduction) return undefined;
+  if (mode === 'replica' || hasOwnSignals) return undefined;
   return () => {
     jobs.worker.returnRuns(RESTART_MS.drain, RESTART_MS.exit);
     if (shared === undefined) return;
@@ -161,15 +182,25 @@ function warnIfNotStarted(service: Service, log: NodeLogger): void {
   void service.stopped.then(check);
 }
 
-/** JSON leaves out functions, which are new at each evaluation of a module. */
+/** Functions and instances are new at each evaluation of a module. */
 function textOf(options: ServiceOptions, name: keyof ServiceOptions): string {
   const value = options[name];
-  const isInstance = (name === 'store' || name === 'log') && typeof value === 'object';
-  return isInstance ? 'an instance' : JSON.stringify(value);
+  if (typeof value === 'function') return 'a function';
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  if (name === 'store') return describeInstance(value as LogStore);
+  if (name === 'backups') return `the storage ${Object(value).address}`;
+  return name === 'log' ? 'a logger' : JSON.stringify(value);
 }
 
-function warnOfChanges(entry: Entry, options: ServiceOptions): void {
-  const names = Object.keys({ ...entry.options, ...options }) as (keyof ServiceOptions)[];
+/**
+ * In development, a reloaded module may bring new options, or drop some.
+ * @throws HoldfastError `invalid-argument` for options that would not take effect
+ */
+function checkSameOptions(entry: Entry, options: ServiceOptions, { isDevelopment }: Host): void {
+  const names = Object.keys({
+    ...(isDevelopment && entry.options),
+    ...options,
+  }) as (keyof ServiceOptions)[];
   const changed: string[] = names.filter(
     (name) => textOf(entry.options, name) !== textOf(options, name),
   );
@@ -180,5 +211,9 @@ function warnOfChanges(entry: Entry, options: ServiceOptions): void {
   machineCode.set(entry, code);
   if (changed.length === 0) return;
   const fact = `the service ${entry.service.name} keeps the options of its first call`;
-  entry.log.write('warn', `${fact}: restart the process to change ${changed.join(' and ')}`);
+  const what = changed.join(' and ');
+  if (isDevelopment)
+    return entry.log.write('warn', `${fact}: restart the process to change ${what}`);
+  const remedy = 'give the options in one module, and import the service from there';
+  throw new HoldfastError('invalid-argument', `${fact}, and this one changes ${what}: ${remedy}`);
 }

@@ -1,11 +1,9 @@
-/** Implements `HoldfastService`: a registry that exists at once, and gets its backend later. */
-import { HoldfastError, stopPlan } from '../../base/index.ts';
-import { workMetrics } from '../../client/calls/work-metrics.ts';
+/** Implements `HoldfastService`: a handle that exists at once, and gets its backend later. */
+import { HoldfastError } from '../../base/index.ts';
 import type { ClientJobs } from '../../client/jobs/jobs.ts';
-import { SILENCE_MS } from '../../client/link/connection.ts';
 import { DeferredLink } from '../../client/link/deferred-link.ts';
-import { MemberCalls } from '../../client/link/member-calls.ts';
-import { RegistryClient } from '../../client/registry-client.ts';
+import type { OpenEndpoint } from '../../client/link/link.ts';
+import type { RegistryClient } from '../../client/registry-client.ts';
 import type { ClientEnvironment } from '../../client/time/environment.ts';
 import { pause } from '../../client/time/waiting.ts';
 import { registrySettings, type RegistrySettings } from '../../client/values/settings.ts';
@@ -14,21 +12,24 @@ import type { NodeLogger } from '../../node/index.ts';
 import { checkNotAborted } from '../../server/lifecycle/start-error.ts';
 import { bindContext, type TimerSource } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
-import { Leaderships, type LeadershipOptions, type NodeLeadership } from '../leaderships.ts';
-import { LocalMachines, type LocalDefinition } from '../local-machines.ts';
-import { NodeStop } from '../node-stop.ts';
-import type { StopOptions } from '../registry-node.ts';
-import { handOverMs } from '../replica/options.ts';
+import type { Backend, OpenBackend } from '../backends/backend.ts';
+import { Handle, handOverOf, type StopOptions } from '../handle.ts';
+import type { LeadershipOptions, NodeLeadership } from '../leaderships.ts';
+import type { LocalDefinition } from '../local-machines.ts';
 import { checkDrain, type Drain, type ShutdownHook } from '../shutdown/drains.ts';
 import type { StartedNode } from '../shutdown/participant.ts';
-import type { HoldfastService, ServiceOptions, ServiceStatus } from './api.ts';
-import type { Backend, NodeView, OpenBackend } from './backend.ts';
+import type { HoldfastService, ServiceStatus } from './api.ts';
+import type { ServiceOptions } from '../setup/options.ts';
 
 /** The process around a service. `testService` and simulations replace it. */
 export interface ServiceHost {
   readonly environment: ClientEnvironment;
   readonly timers: TimerSource;
   readonly log: NodeLogger;
+  /** Replaces the default of `sessionTtl`. */
+  readonly sessionTtlMs?: number;
+  /** Makes `environment` and `timers` follow those of another host: see `moveTo`. */
+  readonly follow?: (host: ServiceHost) => void;
   /** Chooses the backend of a start; undefined in a build, which starts nothing. */
   readonly backend: () => Backend | undefined;
   /** Runs a start under the process's shutdown, whose signal aborts it. */
@@ -41,19 +42,19 @@ export interface ServiceHost {
   readonly addDrain?: (hook: ShutdownHook, drain: Drain) => void;
 }
 
+type Mode = ServiceStatus['mode'];
+
 interface Started {
-  readonly mode: Backend['mode'];
+  readonly mode: Mode;
   readonly opened: OpenBackend;
-  readonly stopper: NodeStop;
 }
 
 /** A stop, which ends any of these, is the signal `#stopping`. */
 type Phase =
   | { readonly type: 'idle' | 'stopped' }
-  | { readonly type: 'starting'; readonly mode: Backend['mode']; readonly done: Promise<unknown> }
+  | { readonly type: 'starting'; readonly mode: Mode; readonly done: Promise<unknown> }
   | ({ readonly type: 'running' } & Started);
 
-const CONNECT_TIMEOUT_MS = 1_000;
 const RETRY = { afterMs: 250, warnEveryMs: 30_000 };
 const IN_BUILD =
   'a build does not use the cluster: make this call at request time, in a route or a page that ' +
@@ -66,53 +67,45 @@ export class Service implements HoldfastService {
   /** Whether `start` was called. Otherwise the process is a script, a test or a function. */
   isServer = false;
   readonly stopped: Promise<HoldfastError | undefined>;
-  #onStopped!: (why: HoldfastError | undefined) => void;
   readonly #options: ServiceOptions;
   #host: ServiceHost;
-  readonly #settings: RegistrySettings;
   readonly #link: DeferredLink;
-  readonly #leaderships: Leaderships;
-  readonly #machines: LocalMachines;
+  readonly #handle: Handle;
   readonly #stopping = new AbortController();
   #phase: Phase = { type: 'idle' };
   /** Settles when the last start has ended, also where a shutdown keeps its result back. */
   #opening: Promise<unknown> | undefined;
-  #node: NodeView | undefined;
-  /** Why the backend has failed, which may also be the last step of a stop. */
-  #failure: HoldfastError | undefined;
 
   constructor(name: string, options: ServiceOptions, host: ServiceHost) {
     const { environment, timers, log } = host;
     this.name = name;
     this.#host = host;
     this.#options = options;
-    this.stopped = new Promise((resolve) => (this.#onStopped = resolve));
-    this.#link = new DeferredLink(environment, () => void this.#startForCall());
-    const members = new MemberCalls(this.#link, {
-      // A member's address comes from a call, so the service has started.
-      open: ({ address }, events) => (this.#phase as Started).opened.open(address, events),
-      environment,
-      connectTimeoutMs: CONNECT_TIMEOUT_MS,
-      silenceMs: SILENCE_MS,
-    });
-    this.#settings = registrySettings(options.registry ?? {});
-    this.registry = new RegistryClient(this.#link, environment, this.#settings, members);
-    this.jobs = this.registry.jobs;
-    this.jobs.replacesHandlers = true;
-    this.jobs.worker.isPaused = true;
-    this.registry.candidates.pause();
-    this.#leaderships = new Leaderships(name);
-    const unhosted = {
-      machineOf: (machine: string) => options.machines?.[machine]?.guest(),
-      serves: () => false,
+    const link = new DeferredLink(() => void this.#startForCall());
+    // A member's address comes from a call, so the service has started.
+    const open: OpenEndpoint = (address, events) =>
+      (this.#phase as Started).opened.open(address, events);
+    const service = { emptyMachine: (machine: string) => options.machines?.[machine]?.guest() };
+    const settings = this.#settings();
+    const parts = { name, route: { link, open }, settings, environment, timers, log, service };
+    this.#link = link;
+    this.#handle = new Handle(parts);
+    this.registry = this.#handle.registry;
+    this.jobs = this.#handle.jobs;
+    this.stopped = this.#handle.stopped;
+    void this.stopped.then(() => this.#enter({ type: 'stopped' }));
+  }
+
+  #settings(): RegistrySettings {
+    const { registry = {} } = this.#options;
+    const settings = registrySettings(registry);
+    const ofHost = (): number | undefined => this.#host.sessionTtlMs;
+    return {
+      ...settings,
+      get sessionTtlMs(): number {
+        return (registry.sessionTtl === undefined ? ofHost() : undefined) ?? settings.sessionTtlMs;
+      },
     };
-    this.#machines = new LocalMachines(
-      () => this.#node?.localMachines.registry() ?? unhosted,
-      this.#leaderships,
-      log.warn,
-      timers,
-    );
-    this.#machines.replacesHandlers = true;
   }
 
   /** A getter, so that `console.log` of a service shows no secret. */
@@ -120,12 +113,9 @@ export class Service implements HoldfastService {
     return this.#options;
   }
 
-  /** Gives a service that has not started to `testService`. Its parts keep their references. */
-  moveTo(host: ServiceHost, sessionTtlMs: number): void {
-    Object.assign(this.#host.environment, host.environment);
-    Object.assign(this.#host.timers, host.timers);
-    if (this.#options.registry?.sessionTtl === undefined)
-      Object.assign(this.#settings, { sessionTtlMs });
+  /** Gives a service that has not started to `testService`. */
+  moveTo(host: ServiceHost): void {
+    this.#host.follow?.(host);
     this.#host = host;
     this.jobs.worker.resume();
     this.registry.candidates.resume();
@@ -137,7 +127,7 @@ export class Service implements HoldfastService {
       ([name]) => name === definition?.name,
     );
     const used = (first?.[1] ?? definition) as LocalDefinition<Calls>;
-    return this.registry.machine(this.#machines.withLocal(used, () => this.#node?.status()));
+    return this.#handle.machine(used);
   }
 
   async start(): Promise<void> {
@@ -171,7 +161,7 @@ export class Service implements HoldfastService {
         this.#enter({ type: 'idle' });
         throw error;
       });
-      this.#enter({ type: 'starting', mode: backend.mode, done });
+      this.#enter({ type: 'starting', mode: backend.mode as Mode, done });
     }
     if (this.#phase.type === 'starting') await this.#phase.done;
   });
@@ -179,24 +169,10 @@ export class Service implements HoldfastService {
   async #open(backend: Backend, shutdown: AbortSignal | undefined): Promise<StartedNode> {
     const signal = AbortSignal.any([this.#stopping.signal, ...(shutdown ? [shutdown] : [])]);
     const opened = await this.#reach(backend, signal);
-    const stopper = new NodeStop(backend.stop, {
-      now: () => this.#host.environment.now(),
-      program: {
-        client: () => this.registry,
-        effects: this.#machines,
-        leaderships: this.#leaderships,
-      },
-      hurryBackups: () => opened.hurryBackups?.(),
-      announceLeaving: (forMs) => opened.announceLeaving?.(forMs),
-      leave: (plan) => opened.leave(plan),
-    });
-    const started = { mode: backend.mode, opened, stopper };
-    this.#enter({ type: 'running', ...started });
-    this.jobs.hasBackups = backend.hasBackups === true;
-    this.jobs.isEphemeral = backend.isEphemeral;
-    this.jobs.worker.node = opened.nodeId ?? '';
+    void opened.failed?.then((why) => why && this.#failed(why));
+    const stopper = this.#handle.attach(opened, backend);
+    this.#enter({ type: 'running', mode: backend.mode as Mode, opened });
     this.#link.attach(opened.link);
-    void opened.failed?.then((why) => why && this.#failed(why, started));
     return { stopper, stopped: this.stopped, stop: () => this.stop() };
   }
 
@@ -206,7 +182,7 @@ export class Service implements HoldfastService {
     for (let warnAtMs = -Infinity; ; await pause(RETRY.afterMs, environment, signal)) {
       try {
         checkNotAborted(signal);
-        return await backend.open({ signal, isServer: this.isServer, hosts: this.#hosts });
+        return await backend.open({ signal, isServer: this.isServer, hosts: this.#handle.hosts });
       } catch (error) {
         const { code, message } = error as HoldfastError;
         if (code === 'aborted') checkNotAborted(signal);
@@ -226,36 +202,20 @@ export class Service implements HoldfastService {
     else this.#host.keepAlive?.(phase.type === 'starting' ? 'always' : 'no');
   }
 
-  readonly #hosts = (node: NodeView | undefined): void => {
-    this.#node = node;
-    node?.leading.forwardTo(this.#leaderships);
-  };
-
   async stop(options?: StopOptions): Promise<void> {
-    const forMs = options?.handOver === undefined ? undefined : handOverMs(options.handOver);
+    // An invalid option stops nothing.
+    handOverOf(options);
     this.#stopping.abort();
     this.#enter(this.#phase);
     if (this.#phase.type === 'starting') await this.#opening?.catch(() => undefined);
-    if (this.#phase.type === 'running') await this.#phase.stopper.stop(forMs);
-    await this.#end();
+    await this.#handle.stop(options);
   }
 
-  async #failed(why: HoldfastError, { opened, stopper }: Started): Promise<void> {
-    this.#failure = why;
+  /** The handle then ends by itself. */
+  #failed(why: HoldfastError): void {
     this.#stopping.abort(why);
     this.#enter(this.#phase);
     this.#host.log.write('error', `the service ${this.name} has stopped: ${why.message}`);
-    void this.jobs.stop({ drain: 0 });
-    await stopper.ended();
-    await opened.leave(stopPlan({ handOverMs: 0, stopTimeoutMs: undefined }));
-    await this.#end();
-  }
-
-  async #end(): Promise<void> {
-    this.#leaderships.end();
-    await this.registry.close();
-    this.#enter({ type: 'stopped' });
-    this.#onStopped(this.#failure);
   }
 
   #stoppedError(): HoldfastError {
@@ -278,20 +238,21 @@ export class Service implements HoldfastService {
     return {
       phase: phase.type !== 'stopped' && this.#stopping.signal.aborted ? 'stopping' : phase.type,
       mode: 'mode' in phase ? phase.mode : undefined,
-      node: this.#node?.status(),
+      node: this.#handle.node?.status(),
     };
   }
 
   metrics(): readonly Metric[] {
-    return this.#node?.metrics() ?? workMetrics();
+    return this.#handle.metrics();
   }
 
   leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership> {
-    return this.#leaderships.read(options);
+    return this.#handle.leaderships(options);
   }
 
   renewCertificates(tls: CertificateTexts): void {
-    if (this.#node && this.status().mode === 'replica') return this.#node.renewCertificates(tls);
+    const { node } = this.#handle;
+    if (node && this.status().mode === 'replica') return node.renewCertificates(tls);
     const rule = 'this process is no running replica: restart it with the new `tls`';
     throw new HoldfastError('invalid-argument', `renewCertificates: ${rule}`);
   }

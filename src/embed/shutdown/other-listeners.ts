@@ -1,5 +1,5 @@
 /** Warns of other listeners of the shutdown's signals, which may end the process too early. */
-import { thisHost } from '../host.ts';
+import { thisHost } from '../setup/host.ts';
 import type { Participant } from './participant.ts';
 
 /** Matches the source text of the listeners that need no warning. */
@@ -40,7 +40,8 @@ export function otherListeners(signal: NodeJS.Signals, own: unknown[]): NodeJS.S
 
 /** Like `otherListeners`, but also in development. */
 export function listenersBeside(signal: NodeJS.Signals, own: unknown[]): NodeJS.SignalsListener[] {
-  return process.listeners(signal).filter((one) => !own.includes(one) && !isHarmless(one));
+  const listeners = process.listeners(signal) as NodeJS.SignalsListener[];
+  return listeners.filter((one) => !own.includes(one) && !isHarmless(one));
 }
 
 /** Names each listener once, except those in `own`. */

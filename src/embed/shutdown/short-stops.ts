@@ -1,7 +1,7 @@
 /** Finds out at the start whether the host will kill this process without a shutdown. */
 import { relative } from 'node:path';
-import { containerLaunchers } from '../container.ts';
-import { thisHost } from '../host.ts';
+import { containerLaunchers } from '../setup/container.ts';
+import { thisHost } from '../setup/host.ts';
 import type { Participant } from './participant.ts';
 
 /** A stop saves its backup, and hands its role over, within this time. */

@@ -13,7 +13,8 @@ export const RESTART_MS = {
   exit: 3_000,
 } as const;
 
-const WATCHER = /\bnodemon(\.js)?\s|\btsx\b\S* watch | --watch\b/;
+/** Other options begin alike: `node --test` passes `--watch-kill-signal` to every test file. */
+const WATCHER = /\bnodemon(\.js)?\s|\btsx\b\S* watch | --watch(-path)?(?![\w-])/;
 
 export function hasWatcher(): boolean {
   return WATCHER.test(parentCommand().replaceAll('\0', ' '));

@@ -5,14 +5,15 @@ import type { Duration } from '../../client/index.ts';
 import { durationOrZero, invalid } from '../../client/jobs/options.ts';
 import type { OpenEndpoint } from '../../client/link/link.ts';
 import { RetryingLink } from '../../client/link/retrying-link.ts';
-import { MemoryLogStore } from '../../log-store/index.ts';
-import { NodeLogger } from '../../node/index.ts';
-import { resolveOptions } from '../../server/lifecycle/server-options.ts';
+import { defaultSettings, NodeLogger } from '../../node/index.ts';
+import { checkMachines } from '../../server/lifecycle/machine-options.ts';
+import { checkLimits, type ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import { machineClock, setImmediate, setTimeout } from '../../system/index.ts';
 import { Leaderships } from '../leaderships.ts';
 import { nodeCode } from '../node-loader.ts';
-import type { HoldfastService, ServiceOptions } from '../service/api.ts';
-import type { Backend } from '../service/backend.ts';
+import type { HoldfastService } from '../service/api.ts';
+import type { ServiceOptions } from '../setup/options.ts';
+import type { Backend } from '../backends/backend.ts';
 import { Service, type ServiceHost } from '../service/service.ts';
 import { TestClock, type TestJobsOptions } from './test-clock.ts';
 
@@ -90,8 +91,9 @@ class TestHost implements ServiceHost {
   readonly environment: ServiceHost['environment'] & { date(): number };
   readonly timers: ServiceHost['timers'];
   readonly log: NodeLogger;
+  readonly sessionTtlMs: number;
   readonly #clock: TestClock;
-  readonly #options: ReturnType<typeof resolveOptions>;
+  readonly #options: Pick<ResolvedOptions, 'limits' | 'machines'>;
   /** The real time at which each running job or effect was first seen. */
   readonly #seenAtMs = new WeakMap<object, number>();
   readonly #effects = new Set<object>();
@@ -102,8 +104,9 @@ class TestHost implements ServiceHost {
 
   constructor(clock: TestClock, options: ServiceOptions) {
     const { machines = {}, limits = {} } = options;
-    const node = { id: 'test', listen: '127.0.0.1:0', peers: {}, store: new MemoryLogStore() };
-    this.#options = resolveOptions({ ...node, machines, limits });
+    checkLimits(limits, defaultSettings);
+    this.#options = { limits, machines: checkMachines(machines) };
+    this.sessionTtlMs = limits.maxSessionTtlMs ?? SESSION_TTL_MS;
     this.#clock = clock;
     this.log = new NodeLogger(options);
     const now = (): number => clock.elapsedMs;
@@ -151,7 +154,7 @@ class TestHost implements ServiceHost {
       this.#onReset.push(() => node.restartFrom(emptyRegistry(this.#options)), lead);
       hosts({
         leading,
-        localMachines: { registry: () => registry.view },
+        registry: () => registry.view,
         status: () => node.status(),
         metrics: () => [...node.service.metrics(), ...workMetrics()],
         renewCertificates: () => undefined,
@@ -171,7 +174,7 @@ class TestHost implements ServiceHost {
 
   drive(service: Service): TestService {
     const clock = this.#clock;
-    service.moveTo(this, this.#options.limits.maxSessionTtlMs ?? SESSION_TTL_MS);
+    service.moveTo(this);
     const whileMoving = async (stopping: Promise<void>): Promise<void> => {
       const isOver = (): Promise<boolean> =>
         Promise.race([stopping.then(() => true), this.#settle(service).then(() => false)]);

@@ -1,101 +1,102 @@
-/** The RPC interfaces between the program's thread and the node's thread. */
+/** What crosses between the program's thread and the Worker that runs its backend. */
 import type { MessagePort } from 'node:worker_threads';
-import { type StopPlan } from '../../base/index.ts';
-import type { Peers } from '../../client/embedded.ts';
+import type { StopPlan } from '../../base/index.ts';
+import type { ClientTls } from '../../client/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { LogLevel, NodeStatus } from '../../node/index.ts';
+import type { OwnChannel } from '../../protocol/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
-import type { LoginKeys } from '../../wire/index.ts';
-import type { EmbeddedNode } from '../embedded-node.ts';
+import type { ClientProgram } from '../../wire/index.ts';
+import type { BackendFacts, NodeControls } from '../backends/backend.ts';
 import type { EffectLimits } from '../local-machines.ts';
+import type { ProgramReport } from '../serving/program-thread.ts';
 import type { SentError } from './port-calls.ts';
+
+export const SERVE = 'The file of the Worker must call Holdfast.serveThread';
 
 /**
  * The first message from the program to the Worker. All later ones use the ports that it carries.
  */
 export interface Hello {
-  /** The port for the asynchronous calls in both directions: `NodeCalls` and `ProgramCalls`. */
+  /** The port for the asynchronous calls in both directions: `WorkerCalls` and `ProgramCalls`. */
   readonly calls: MessagePort;
-  /** The port for the program's synchronous calls: `NodeReads`. */
+  /** The port for the program's synchronous calls: `WorkerReads`. */
   readonly reads: MessagePort;
   /** Shared memory: the number of responses on `reads`. */
   readonly responses: Int32Array;
   /** Shared memory: see `LeadershipReader`. */
   readonly leadership: BigInt64Array;
-  /** Whether the program has given `Holdfast.start` the option `log`. */
+  /** Whether the program has the option `log`. */
   readonly hasLog: boolean;
 }
 
-/** What the program's client needs to know of a node that has started. */
-export interface StartedNode {
-  readonly id: string;
-  readonly address: string;
-  readonly status: NodeStatus;
+/** What the program needs to know of a backend that has opened. */
+export interface StartedBackend extends BackendFacts {
+  /** Undefined on one machine, while another process runs the node. */
+  readonly status: NodeStatus | undefined;
+  /** See `Backend`. */
+  readonly shared: string | undefined;
+  readonly isReplica: boolean;
   readonly clusterName: string;
-  readonly tls: (CertificateTexts & { readonly serverName?: string }) | undefined;
+  readonly tls: ClientTls | undefined;
   /** The DNS servers at which the node resolves the names of members. */
   readonly dnsServers: readonly string[];
-  /** The option `handOver` of a replica; undefined for a node with fixed peers. */
-  readonly handOverMs: number | undefined;
-  /** Whether the replica's disk goes away with its process. */
-  readonly isEphemeral: boolean;
-  /** The node's settings of these names. The program enforces them if the Worker is stuck. */
+  /** The node's setting. The program enforces it if the Worker is stuck. */
   readonly requestTimeoutMs: number;
-  readonly stopTimeoutMs: number;
+  readonly ways: Ways;
 }
 
-/** The methods of the node that `invoke` forwards with unchanged arguments. */
-export type NodeMethods = Pick<
-  EmbeddedNode,
-  | 'addMember'
-  | 'promote'
-  | 'demote'
-  | 'removeMember'
-  | 'raiseLevel'
-  | 'transfer'
-  | 'waitForLeader'
-  | 'saveSnapshot'
-  | 'log'
+/** What the program's link asks before it chooses a connection. */
+export interface Ways {
+  /** Those of all replicas, or of the other fixed peers. */
+  readonly addresses: readonly string[];
+  /** Undefined unless a replica runs a node that takes clients in process. */
+  readonly identity: OwnChannel['identity'] | undefined;
+  /** The revision that its `local` reads have at least; -1 while it should serve none. */
+  readonly localRevision: number;
+}
+
+/** The controls of a node that return a promise. */
+export type NodeCall = keyof Pick<
+  NodeControls,
+  'change' | 'transfer' | 'waitForLeader' | 'saveSnapshot'
 >;
 
-/** The calls that every Worker with a node serves. */
-export interface WorkerCalls<Started> {
-  start(): Promise<Started>;
+/** The asynchronous calls that the program makes to the Worker. */
+export interface WorkerCalls {
+  start(isServer: boolean): Promise<StartedBackend>;
   abortStart(): void;
-  /** Reports leaderships until the node has ended. Resolves to the error that stopped it. */
+  /** Reports leaderships until the backend has ended. Resolves to the error that stopped it. */
   run(): Promise<SentError | undefined>;
-  /** Stops the node within what the program's thread has left of the plan. */
+  /** Stops the backend within what the program's thread has left of the plan. */
   stop(plan: StopPlan): Promise<void>;
-}
-
-/** The asynchronous calls that the program makes to the node's thread. */
-export interface NodeCalls extends WorkerCalls<StartedNode> {
-  invoke(method: keyof NodeMethods, ...args: unknown[]): unknown;
-  openChannel(port: MessagePort): void;
-  /**
-   * Runs a state machine's effects by calling the program's handler over `port`; see
-   * `remoteHandling`.
-   */
-  handleEffects(machine: string, port: MessagePort, limits: EffectLimits): Promise<void>;
   announceLeaving(handOverMs: number): void;
   hurryBackups(): void;
+  ways(): Ways;
+  /** Connects the port as `Route.open` would, or as `OpenBackend.others` would. */
+  openEndpoint(port: MessagePort, address: string, isDetour: boolean): void;
+  /** Connects the port to a replica's own node, if that still belongs to this cluster. */
+  openOwn(port: MessagePort, clusterId: string, program: ClientProgram | undefined): void;
+  invoke(call: NodeCall, ...args: unknown[]): Promise<unknown>;
+  log(level: LogLevel, line: string): void;
+  /** Runs a state machine's effects by calling the program's handler: see `remoteHandling`. */
+  handleEffects(machine: string, port: MessagePort, limits: EffectLimits): Promise<void>;
 }
 
-/** The synchronous calls to the node's thread. The program's thread blocks until they return. */
-export interface NodeReads {
-  status(): NodeStatus;
-  metrics(): readonly Metric[];
+/** The program's thread blocks until these return, so no call that returns a promise uses them. */
+export interface WorkerReads {
+  status(): NodeStatus | undefined;
+  metrics(report: ProgramReport | undefined): readonly Metric[] | undefined;
   logLevel(): LogLevel;
-  certificateExpiresAt(): number | undefined;
-  nodeKeys(): LoginKeys | undefined;
-  peers(): Peers | undefined;
   setLogLevel(level: LogLevel): void;
+  certificateExpiresAt(): number | undefined;
   renewCertificates(tls: CertificateTexts): void;
+  renewOffline(sessions: readonly number[], ttlMs: number): boolean;
 }
 
 /** The calls that the node's thread makes to the program's thread. */
 export interface ProgramCalls {
-  /** Reports that the Worker has called `serveThread`. */
+  /** Reports that the Worker serves these calls. */
   serving(): void;
   log(level: LogLevel, line: string): void;
   /**
@@ -103,7 +104,11 @@ export interface ProgramCalls {
    * same sequence number means that the lease has ended or returned.
    */
   leadership(term: number | undefined, number: number): void;
-  ping(): void;
+  /** Returns whether the program reads `leaderships()`. It also shows that the program runs. */
+  readsLeaderships(): boolean;
+  /** Only a service's Worker makes these two calls. */
+  report(): ProgramReport | undefined;
+  print(line: string): void;
 }
 
 /** The samples of an instrument are a getter, which a message would leave out. */

@@ -1,6 +1,6 @@
 /** Transfers leadership when the thread that does the leader's work stops responding. */
-import { machineClock, systemTimers } from '../../system/index.ts';
-import type { EmbeddedNode } from '../embedded-node.ts';
+import type { NodeControls } from '../backends/backend.ts';
+import type { ThreadClock } from './environment.ts';
 
 const CHECK_INTERVAL_MS = 500;
 /**
@@ -14,10 +14,9 @@ const SILENT_MS = 5_000;
  */
 const AGAIN_MS = 10_000;
 
-export type WatchedNode = Pick<EmbeddedNode, 'status' | 'log' | 'transfer'>;
-
 export class HandlerWatch {
-  readonly #node: WatchedNode;
+  readonly #clock: ThreadClock;
+  readonly #node: NodeControls;
   readonly #ping: () => Promise<unknown>;
   readonly #work: () => string | undefined;
   /** When the pending ping was sent. */
@@ -25,22 +24,27 @@ export class HandlerWatch {
   #transferredAtMs = -Infinity;
 
   /** @param work names what the program does as the leader, if anything */
-  constructor(node: WatchedNode, ping: () => Promise<unknown>, work: () => string | undefined) {
+  constructor(
+    clock: ThreadClock,
+    node: NodeControls,
+    ping: () => Promise<unknown>,
+    work: () => string | undefined,
+  ) {
+    this.#clock = clock;
     this.#work = work;
     this.#node = node;
     this.#ping = ping;
   }
 
-  /**
-   * Pings the program's thread until `handling` has settled.
-   */
-  async during(handling: Promise<void>): Promise<void> {
+  /** Pings the program's thread until `running` has settled. */
+  async during(running: Promise<void>): Promise<void> {
+    const { timers } = this.#clock;
     const check = (): void => {
-      cancel = systemTimers.setTimer(CHECK_INTERVAL_MS, check);
-      this.#check(machineClock.now());
+      cancel = timers.setTimer(CHECK_INTERVAL_MS, check);
+      this.#check(this.#clock.sharedNow());
     };
-    let cancel = systemTimers.setTimer(CHECK_INTERVAL_MS, check);
-    await handling.finally(() => cancel());
+    let cancel = timers.setTimer(CHECK_INTERVAL_MS, check);
+    await running.finally(() => cancel());
   }
 
   #check(nowMs: number): void {
@@ -57,8 +61,8 @@ export class HandlerWatch {
     this.#transferredAtMs = nowMs;
     const what = `the event loop of the program has been blocked for ${SILENT_MS} ms`;
     const next = 'transferring leadership. Split long synchronous work, or move it to a worker';
-    this.#node.log('warn', `${what}, so it cannot run ${work}: ${next}`);
+    this.#node.log.write('warn', `${what}, so it cannot run ${work}: ${next}`);
     // A failed transfer is retried after `AGAIN_MS`.
-    this.#node.transfer().catch(() => undefined);
+    this.#node.transfer(undefined, {}).catch(() => undefined);
   }
 }

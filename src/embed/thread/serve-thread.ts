@@ -1,13 +1,14 @@
 /** `Holdfast.serveThread`: runs the node in a Worker, for the program on the other side. */
 import { parentPort } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
+import { nodeCode } from '../node-loader.ts';
+import type { Prepare } from './backend-host.ts';
 import { systemThreadClock } from './environment.ts';
 import { receiveHello } from './handshake.ts';
-import { NodeHost, type HostOptions, type StartNode } from './node-host.ts';
 
 let isServing = false;
 
-export function serveNode(options: HostOptions, start: StartNode): void {
+export function serveBackend(prepare: Prepare): void {
   const port = parentPort;
   if (port === null || isServing) {
     const rule = 'call it once, in the file of the Worker that Holdfast.start gets as `thread`';
@@ -15,5 +16,7 @@ export function serveNode(options: HostOptions, start: StartNode): void {
     throw new HoldfastError('invalid-argument', `Holdfast.serveThread: ${rule}; ${found}`);
   }
   isServing = true;
-  receiveHello(port, (hello) => new NodeHost(systemThreadClock, hello, options, start).announce());
+  receiveHello(port, (hello) => {
+    void nodeCode.load().then((code) => new code.BackendHost(systemThreadClock, hello, prepare));
+  });
 }

@@ -3,7 +3,7 @@
  * them is blocked. It has deadlines: a Worker that is stuck cannot report that it was replaced.
  */
 import type { LeaderLease, NodeStatus } from '../../node/index.ts';
-import type { Leaderships, LeadingNode } from '../leaderships.ts';
+import type { Leaderships } from '../leaderships.ts';
 import type { ThreadClock } from './environment.ts';
 
 /** The slot with the sequence number of the term that the node leads, from 1; 0 without one. */
@@ -27,7 +27,7 @@ type Report = (term: number | undefined, number: number) => void;
  * @param ownTimeoutMs the node's election timeout, used if the cluster has no common one
  */
 export function shareLeadership(
-  node: LeadingNode & { status(): NodeStatus | undefined },
+  node: { readonly leading: Leaderships; status(): NodeStatus | undefined },
   ownTimeoutMs: number,
   { clock, memory, report }: { clock: ThreadClock; memory: BigInt64Array; report: Report },
 ): void {

@@ -1,16 +1,13 @@
 /** The program's side of the Worker: its start, its end, and the calls in between. */
 import { HoldfastError, messageOf, type StopPlan } from '../../base/index.ts';
-import { workMetrics } from '../../client/calls/work-metrics.ts';
-import type { Metric } from '../../metrics/index.ts';
 import type { NodeLogger, NodeStatus } from '../../node/index.ts';
 import { startError } from '../../server/lifecycle/start-error.ts';
 import { onAbort, MAX_TIMER_MS, type TimerSource } from '../../system/index.ts';
-import type { Leaderships } from '../leaderships.ts';
-import type { NodeCalls, NodeReads } from './contract.ts';
-import type { ProgramCalls, WorkerCalls } from './contract.ts';
+import { isRead, Leaderships } from '../leaderships.ts';
+import { SERVE } from './contract.ts';
+import type { ProgramCalls, StartedBackend, WorkerCalls, WorkerReads } from './contract.ts';
 import type { ProgramEnvironment, WorkerHandle } from './environment.ts';
 import { BlockingCalls, PortCalls, receivedError, threadEnded } from './port-calls.ts';
-import type { Functions } from './port-calls.ts';
 import { LeadershipReader } from './shared-leadership.ts';
 
 /**
@@ -22,48 +19,37 @@ const CHANGE_MS = 10_000;
 const SERVING_MS = 10_000;
 /** How long a node whose start was aborted may take to close its store. */
 const ABORT_MS = 10_000;
-export const SERVE = 'The file of the Worker must call Holdfast.serveThread';
 
-interface WorkerReads {
-  status(): NodeStatus | undefined;
-  metrics(): readonly Metric[] | undefined;
-}
+/** What the Worker may ask of a service's program. */
+export type ProgramReports = Partial<Pick<ProgramCalls, 'report' | 'print'>>;
 
-type AnyCalls = WorkerCalls<{ readonly status: NodeStatus | undefined }>;
-
-export class WorkerLink<
-  Calls extends AnyCalls & Functions<Calls> = NodeCalls,
-  Reads extends WorkerReads & Functions<Reads> = NodeReads,
-> {
-  readonly calls: PortCalls<Calls>;
+export class WorkerLink {
+  readonly calls: PortCalls<WorkerCalls>;
+  /** Those that the Worker has reported. */
+  readonly leading: Leaderships;
   readonly leadership: LeadershipReader;
   readonly #worker: WorkerHandle;
   readonly #timers: TimerSource;
   readonly #log: NodeLogger;
-  readonly #reads: BlockingCalls<Reads>;
+  readonly #reads: BlockingCalls<WorkerReads>;
   /** Resolves to the reason when the Worker has exited, or was given up. */
   readonly #exited: Promise<HoldfastError>;
   #onExit!: (why: HoldfastError) => void;
   readonly #endHandshake: () => void;
   readonly #last = new Map<string, unknown>();
-  #leaderships: Leaderships | undefined;
   #isServing = false;
   #isClosed = false;
 
-  /** @param more functions that the Worker may call beside `ProgramCalls` */
-  constructor(
-    environment: ProgramEnvironment,
-    log: NodeLogger,
-    hasLog: boolean,
-    more: object = {},
-  ) {
+  /** @param log gets the Worker's lines, if it is redirected */
+  constructor(environment: ProgramEnvironment, log: NodeLogger, { report, print }: ProgramReports) {
     const { worker, openPorts } = environment;
     this.#worker = worker;
     this.#timers = environment.timers;
     this.#log = log;
+    this.leading = new Leaderships('the node in a Worker');
     this.leadership = new LeadershipReader(environment);
     const [calls, reads, responses] = [openPorts(), openPorts(), sharedNumber()];
-    this.calls = new PortCalls(calls.port1, { ...more, ...this.#programCalls() });
+    this.calls = new PortCalls(calls.port1, { report, print, ...this.#programCalls() });
     this.#reads = new BlockingCalls(reads.port1, responses);
     this.#exited = new Promise((resolve) => (this.#onExit = resolve));
     let cause: unknown;
@@ -71,6 +57,7 @@ export class WorkerLink<
     worker.once('exit', (code) => this.#end(this.#exitError(code, cause)));
     const ports = { calls: calls.port2, reads: reads.port2 };
     const leadership = this.leadership.memory;
+    const hasLog = log.isRedirected;
     this.#endHandshake = environment.sendHello({ ...ports, responses, leadership, hasLog });
   }
 
@@ -78,14 +65,10 @@ export class WorkerLink<
     return this.#isClosed || this.calls.isClosed;
   }
 
-  get #life(): PortCalls<AnyCalls> {
-    return this.calls;
-  }
-
-  async start(signal: AbortSignal | undefined): Promise<Awaited<ReturnType<Calls['start']>>> {
+  async start(signal: AbortSignal, isServer: boolean): Promise<StartedBackend> {
     let cancelTermination: (() => void) | undefined;
     const abort = (): void => {
-      if (this.#isServing) this.#life.notify('abortStart');
+      if (this.#isServing) this.calls.notify('abortStart');
       cancelTermination = this.#terminateAfter(this.#isServing ? ABORT_MS : 0);
     };
     const cancel = this.#timers.setTimer(SERVING_MS, () => {
@@ -94,10 +77,10 @@ export class WorkerLink<
     });
     const ignoreAbort = onAbort(signal, abort);
     try {
-      if (signal?.aborted === true) abort();
-      const started = await this.#life.call('start');
+      if (signal.aborted) abort();
+      const started = await this.calls.call('start', isServer);
       this.#last.set('status', started.status);
-      return started as Awaited<ReturnType<Calls['start']>>;
+      return started;
     } catch (error) {
       const why = this.calls.isClosed ? await this.#exited : error;
       this.#close();
@@ -110,14 +93,10 @@ export class WorkerLink<
     }
   }
 
-  /**
-   * Reports the node's leaderships to `leaderships` until the node ends. Resolves to the error that
-   * stopped it, if any.
-   */
-  async run(leaderships: Leaderships): Promise<HoldfastError | undefined> {
-    this.#leaderships = leaderships;
+  /** Reports leaderships until the backend ends. Resolves to the error that stopped it, if any. */
+  async run(): Promise<HoldfastError | undefined> {
     try {
-      const why = await this.#life.call('run');
+      const why = await this.calls.call('run');
       return why && (receivedError(why) as HoldfastError);
     } catch {
       const why = await this.#exited;
@@ -125,6 +104,7 @@ export class WorkerLink<
       return why;
     } finally {
       this.leadership.end();
+      this.leading.end();
       this.#close();
     }
   }
@@ -132,7 +112,7 @@ export class WorkerLink<
   /** Asks the node to stop. Terminates the Worker if the node has not ended within `limitMs`. */
   stop(plan: StopPlan, limitMs: number): void {
     if (this.isClosed) return;
-    this.#life.notify('stop', plan);
+    this.calls.notify('stop', plan);
     void this.calls.closed.then(this.#terminateAfter(limitMs));
   }
 
@@ -154,30 +134,30 @@ export class WorkerLink<
   }
 
   /** Returns undefined if the thread is busy or has ended. */
-  ask<Name extends keyof Reads & string>(
+  ask<Name extends keyof WorkerReads>(
     name: Name,
-    ...args: Parameters<Reads[Name]>
-  ): ReturnType<Reads[Name]> | undefined {
+    ...args: Parameters<WorkerReads[Name]>
+  ): ReturnType<WorkerReads[Name]> | undefined {
     return this.#try(name, args)?.value;
   }
 
   /** Returns the current value, or the last known one if the thread is busy or has ended. */
-  read<Name extends keyof Reads & string>(
+  read<Name extends keyof WorkerReads>(
     name: Name,
-    ...args: Parameters<Reads[Name]> | []
-  ): ReturnType<Reads[Name]> | undefined {
-    const response = this.#try(name, args as never);
+    ...args: Parameters<WorkerReads[Name]>
+  ): ReturnType<WorkerReads[Name]> | undefined {
+    const response = this.#try(name, args);
     if (response !== undefined) this.#last.set(name, response.value);
-    return this.#last.get(name) as ReturnType<Reads[Name]> | undefined;
+    return this.#last.get(name) as ReturnType<WorkerReads[Name]> | undefined;
   }
 
-  #try<Name extends keyof Reads & string>(name: Name, args: Parameters<Reads[Name]>) {
+  #try<Name extends keyof WorkerReads>(name: Name, args: Parameters<WorkerReads[Name]>) {
     if (this.isClosed || this.#reads.isBehind) return undefined;
     return this.#reads.call(READ_MS, name, ...args);
   }
 
   status(): NodeStatus | undefined {
-    const status = this.read('status') as NodeStatus | undefined;
+    const status = this.read('status');
     if (status === undefined || (!this.isClosed && !this.leadership.isOverdue)) return status;
     // The last status of a stuck Worker is outdated: other nodes replace such a leader.
     return {
@@ -189,18 +169,11 @@ export class WorkerLink<
     };
   }
 
-  metrics(): readonly Metric[] | undefined {
-    // Jobs run and lock calls wait on this thread.
-    const own = new Map(workMetrics().map((metric) => [metric.name, metric]));
-    const metrics = this.read('metrics') as readonly Metric[] | undefined;
-    return metrics?.map((metric) => own.get(metric.name) ?? metric);
-  }
-
   /**
    * Changes a setting on the node's thread, and blocks until that is done.
    * @throws HoldfastError the node's own error, `stopped` or `timeout`
    */
-  change<Name extends keyof Reads & string>(name: Name, ...args: Parameters<Reads[Name]>): void {
+  change<Name extends keyof WorkerReads>(name: Name, ...args: Parameters<WorkerReads[Name]>): void {
     if (this.isClosed) throw threadEnded();
     if (this.#reads.call(CHANGE_MS, name, ...args) !== undefined) return;
     const text = `the worker thread did not respond within ${CHANGE_MS} ms: check what blocks it`;
@@ -208,14 +181,12 @@ export class WorkerLink<
     throw new HoldfastError('timeout', `${text}. ${effect}`, { outcome: 'unknown' });
   }
 
-  #programCalls(): ProgramCalls {
+  #programCalls(): Omit<ProgramCalls, keyof ProgramReports> {
     return {
       serving: () => void (this.#isServing = true),
       log: this.#log.write,
-      leadership: (term, number) => {
-        if (this.#leaderships) this.leadership.reported(this.#leaderships, term, number);
-      },
-      ping: () => undefined,
+      leadership: (term, number) => this.leadership.reported(this.leading, term, number),
+      readsLeaderships: () => isRead(this.leading),
     };
   }
 

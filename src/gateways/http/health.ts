@@ -29,11 +29,15 @@ export function readyz({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply 
   const excluded = query.getAll('exclude');
   const checks = checksOf(asked).filter(({ name }) => !excluded.includes(name));
   const isReady = checks.every((check) => check.fault === undefined);
-  if (isReady && !query.has('verbose')) return text(200, 'ok');
+  const advice = checks.flatMap((check) => check.advice ?? []);
+  if (isReady && !query.has('verbose')) return text(200, ['ok', ...advice].join('\n'));
   const lines = checks.map(({ name, fault }) =>
     fault === undefined ? `[+]${name} ok` : `[-]${name} failed: ${fault}`,
   );
-  return text(isReady ? 200 : 503, [...lines, isReady ? 'ready' : 'not ready'].join('\n'));
+  return text(
+    isReady ? 200 : 503,
+    [...lines, ...advice, isReady ? 'ready' : 'not ready'].join('\n'),
+  );
 }
 
 /**

@@ -19,6 +19,8 @@ export interface Check {
   readonly name: string;
   /** A human-readable reason why the check fails; undefined when it passes. */
   readonly fault: string | undefined;
+  /** What a person must do although the check passes. */
+  readonly advice?: string | undefined;
 }
 
 /** A user of the live page. */

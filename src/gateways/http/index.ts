@@ -5,4 +5,4 @@ export type { MountedApi } from './mounted-api.ts';
 export type { Check, HttpNode, MemberReport, PageRegistry, PageUser } from './http-node.ts';
 export { openPageProxy } from './page-proxy.ts';
 export { openPort, type OwnPort } from './own-port.ts';
-export { serveProbes } from './probe-port.ts';
+export { serveAdvice, serveProbes } from './probe-port.ts';

@@ -6,13 +6,14 @@ import { isIP } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { HttpRequest } from '../../connections/index.ts';
 import { certificateFault, isLoopback } from '../../wire/index.ts';
+import { isSameToken } from './auth/same-token.ts';
 import { HttpError } from './reply.ts';
 
 /**
  * What a request does:
  *
  * - `probe`: checks liveness, readiness or the version, or loads the page's HTML;
- * - `metrics`: reads metrics, which name members of the cluster but no keys;
+ * - `metrics`: reads metrics, which name members and queues but no keys: see `mayReadMetrics`;
  * - `enter`: logs in or out;
  * - `cluster`: reads the status and addresses of all members, which requires any login if access is
  *   closed;
@@ -31,7 +32,7 @@ export type Trust = 'trusted' | 'stranger';
 
 /**
  * Returns whether the request is trusted, or throws `HttpError` if `right` is denied to it. Probes
- * and metrics are open to any client that reaches the port, and the mounted API to any client but a
+ * and metrics do not depend on its origin, and the mounted API is open to any client but a
  * browser. Everything else requires a client certificate of the cluster's CA, or a request from
  * this machine. Any other request is untrusted: over TLS it may still log in to the live page.
  *
@@ -53,6 +54,24 @@ export function authorizeRequest(
   if (request.socket instanceof TLSSocket && right !== 'guest') return 'stranger';
   throw unauthenticatedError();
 }
+
+/**
+ * Whether the request has one of the bearer tokens, or the secret from which they are derived.
+ * @param tokens undefined if the metrics are open
+ */
+export function mayReadMetrics(
+  request: HttpRequest,
+  tokens: readonly string[] | undefined,
+): boolean {
+  if (tokens === undefined || hasCertificate(request)) return true;
+  const [, sent = ''] = /^bearer +(\S+)$/i.exec(request.headers.authorization ?? '') ?? [];
+  return tokens.some((token) => isSameToken(sent, token));
+}
+
+export const NEEDS_METRICS_TOKEN: string =
+  'with a secret, /metrics needs the header `Authorization: Bearer TOKEN`, with the token that ' +
+  '`holdfast metrics-token` prints. To open it to anyone, set HOLDFAST_PUBLIC_METRICS=true (for ' +
+  'Holdfast.start, the option publicMetrics)';
 
 export function unauthenticatedError(): HttpError {
   const rule = 'keys, locks and sessions are shown only to localhost, and to clients with a';

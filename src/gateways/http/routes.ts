@@ -78,7 +78,8 @@ export function routeOf(method: string, path: string, shown: Shown): Route {
 const ABSENT: Readonly<Partial<Record<Shown, string>>> = {
   programs:
     'this node serves /livez, /readyz, /health, /version and /metrics only: its live page is ' +
-    'turned off by --http-page (in a program by http.page). With a secret, run `holdfast page`',
+    'turned off by --http-page (in a program by http.page). For a service, or with a secret, ' +
+    'run `holdfast page`',
   etcd:
     'this port serves etcd clients only, at /v3/..., /health and /version: probes and the live ' +
     'page are served where --http (the option `http`) says, unless that is off',

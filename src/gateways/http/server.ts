@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { HoldfastError, messageOf } from '../../base/index.ts';
+import { HoldfastError, messageOf, type Outcome } from '../../base/index.ts';
 import { connectionOf, type HttpRequest } from '../../connections/index.ts';
 import { Connections, type RequestsOf } from '../http2/index.ts';
 import { speaksHttp2 } from '../../wire/index.ts';
@@ -15,6 +15,7 @@ import { MAX_BODY_BYTES } from './request-body.ts';
 import { MAX_OPEN_REQUESTS, type Exchange, type RequestHandler } from './request-handler.ts';
 import { loginError, type Principal } from './auth/principal.ts';
 import { authorizeRequest, unauthenticatedError, type Right } from './rights.ts';
+import { mayReadMetrics, NEEDS_METRICS_TOKEN } from './rights.ts';
 import { routeOf, type Shown } from './routes.ts';
 import { LiveData } from './ui/live-data.ts';
 
@@ -26,6 +27,8 @@ export interface HttpApiOptions {
   /** The version of etcd that `/version` reports. */
   readonly etcdVersion?: string;
   readonly mounted?: MountedApi | undefined;
+  /** The bearer tokens of which `/metrics` requires one; it is open without this option. */
+  readonly metricsTokens?: readonly string[] | undefined;
   /** Probes and metrics wait for its result. */
   readonly beforeProbe?: (() => Promise<void>) | undefined;
   readonly log: (level: 'info' | 'warn' | 'error', line: string) => void;
@@ -149,7 +152,9 @@ export class HttpApiServer implements RequestHandler {
       }
       const route = routeOf(request.method ?? '', path, shown);
       const trust = authorizeRequest(request, route.right, names);
-      const { beforeProbe } = this.#options;
+      const { beforeProbe, metricsTokens } = this.#options;
+      if (route.right === 'metrics' && !mayReadMetrics(request, metricsTokens))
+        throw new HttpError(401, NEEDS_METRICS_TOKEN);
       if (beforeProbe && (route.right === 'probe' || route.right === 'metrics'))
         await beforeProbe();
       const live = this.#live;
@@ -173,7 +178,8 @@ export class HttpApiServer implements RequestHandler {
       const headers = error instanceof HttpError ? error.headers : undefined;
       // Use `Bearer`, since `Basic` would make browsers show their own password dialog.
       const more = status === 401 ? { 'www-authenticate': 'Bearer' } : undefined;
-      return text(status, messageOf(error), headers ?? more);
+      const outcome = { 'holdfast-outcome': outcomeOf(error) };
+      return text(status, messageOf(error), { ...(headers ?? more), ...outcome });
     }
   }
 }
@@ -203,6 +209,8 @@ const STATUS: Readonly<Partial<Record<HoldfastError['code'], number>>> = {
   'no-such-machine': 404,
   'wrong-version': 409,
   locked: 409,
+  'not-held': 409,
+  'not-found': 409,
   compacted: 410,
   overloaded: 429,
   'not-logged-in': 401,
@@ -215,6 +223,11 @@ const STATUS: Readonly<Partial<Record<HoldfastError['code'], number>>> = {
   closed: 503,
   quarantined: 503,
 };
+
+function outcomeOf(error: unknown): Outcome {
+  if (error instanceof HoldfastError) return error.outcome;
+  return error instanceof HttpError ? 'not-applied' : 'unknown';
+}
 
 function statusOf(error: unknown, principal: Principal | undefined): number {
   if (error instanceof HttpError) return error.status;

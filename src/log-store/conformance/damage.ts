@@ -22,6 +22,10 @@ import {
 import type { Define, Rig } from './rig.ts';
 import { Random } from './random.ts';
 
+const NO_SILENT_LOSS =
+  'a damaged write must fail `open`. An engine that drops it in silence needs a `BlockMedium` ' +
+  'with `markPath`';
+
 /**
  * Returns a needle: a marker to store in one record, so that the record can be found in the files
  * and damaged. No other record contains it, not even as part of another needle.
@@ -99,7 +103,7 @@ async function detailsAfterDamage(
   await fill(rig, directory);
   await (options.damage ?? flipEverywhere)(rig.shared(directory), bytesOf(needle));
   // Open the store twice, to check that a failed `open` does not remove the damage.
-  await assertRejects('corrupt-data', rig.open(directory));
+  await assertRejects('corrupt-data', rig.open(directory), NO_SILENT_LOSS);
   const { cause } = await assertRejects('corrupt-data', rig.open(directory));
   assert.ok(typeof cause === 'object' && cause !== null && 'record' in cause, 'details as cause');
   return cause as CorruptionDetails;
@@ -137,7 +141,7 @@ async function keepsItsFraming(rig: Rig): Promise<void> {
   if (file === undefined) {
     rig.gaps.push(
       'damage between records, because the files do not hold entries as they are. ' +
-        'That is expected if the store compresses or encrypts them',
+        'That is expected if the store compresses or encrypts them, or keeps them on a server',
     );
     return;
   }
@@ -158,7 +162,9 @@ async function keepsItsFraming(rig: Rig): Promise<void> {
   }
 }
 
-export function defineDamage(define: Define, options: DurableStoreOptions): void {
+/** `onFiles` defines the cases that need the data to be in the store's directory. */
+export function defineDamage(define: Define, onFiles: Define, options: DurableStoreOptions): void {
+  const onRecords = options.damage === undefined ? onFiles : define;
   const check = async (rig: Rig, needle: string, expected: CorruptionDetails): Promise<void> => {
     assert.deepEqual(await detailsAfterDamage(rig, options, needle), expected);
   };
@@ -171,20 +177,20 @@ export function defineDamage(define: Define, options: DurableStoreOptions): void
     await assertLog(await rig.open(directory), log);
   });
   for (let at = 4; at < 4 + ENTRY_COUNT; at++) {
-    define(`[L12] [LOG-10] a flipped bit in entry ${at} of 4 to 12 is reported as such`, (rig) =>
+    onRecords(`[L12] [LOG-10] a flipped bit in entry ${at} of 4 to 12 is reported as such`, (rig) =>
       check(rig, needleOf(`${at}`), { record: 'entry', index: index(at) }),
     );
   }
-  define('[L12] [LOG-10] a flipped bit in the metadata is reported', (rig) =>
+  onRecords('[L12] [LOG-10] a flipped bit in the metadata is reported', (rig) =>
     check(rig, VOTED_FOR, { record: 'metadata' }),
   );
-  define('[L12] [LOG-10] a flipped bit in a snapshot is reported', (rig) =>
+  onRecords('[L12] [LOG-10] a flipped bit in a snapshot is reported', (rig) =>
     check(rig, SNAPSHOT, { record: 'snapshot' }),
   );
-  define('[L12] [LOG-10] a flipped bit in the membership of a snapshot is reported', (rig) =>
+  onRecords('[L12] [LOG-10] a flipped bit in the membership of a snapshot is reported', (rig) =>
     check(rig, ADDRESS, { record: 'snapshot' }),
   );
-  define('[L12] [LOG-10] a flipped bit in the identity is reported', (rig) =>
+  onRecords('[L12] [LOG-10] a flipped bit in the identity is reported', (rig) =>
     check(rig, STORE_ID, { record: 'identity' }),
   );
   define('[LOG-10] a flipped bit between two records is not the end of the log', keepsItsFraming);

@@ -15,7 +15,10 @@ import { invalidArgument } from '../errors.ts';
 import { defineBoundaries } from './boundaries.ts';
 import { defineCrashes } from './crashes.ts';
 import { defineDamage } from './damage.ts';
+import { destroyData, locateData } from './data-location.ts';
+import type { DataLocation } from './data-location.ts';
 import { defineModelCases } from './model-cases.ts';
+import { reportNotTested } from './not-tested.ts';
 import type { ConformanceOptions, DurableStoreOptions } from './options.ts';
 import { defineRecorded } from './recorded/cases.ts';
 import { defineReuse } from './reuse.ts';
@@ -37,17 +40,17 @@ const NAMES = optionNames<DurableStoreOptions>({
   freesSpaceWithinBytes: true,
 });
 
-/** Reports what a case could not test: as a diagnostic under node:test, otherwise as a warning. */
-function report(context: unknown, text: string): void {
-  const runner = context as { readonly diagnostic?: (text: string) => void } | null | undefined;
-  if (typeof runner?.diagnostic === 'function') runner.diagnostic(text);
-  else process.emitWarning(text, { code: 'HOLDFAST_NOT_TESTED' });
-}
+const ELSEWHERE = 'the store keeps its data outside the directory given to it';
+const DAMAGE_REMEDY = 'With the option `damage`, the suite damages records where they are';
+const DISK_REMEDY =
+  'Check yourself that a write is durable when it resolves, and fails with disk-full without space';
 
 /**
  * Registers every case with `options.test`. A case fails by rejecting. Its directories are created
  * in the system's temporary directory and removed afterwards. If the store is built on a
  * `BlockMedium`, each call of that driver is compared with a model, and a failure names the method.
+ * If it keeps its data elsewhere, as on a database server, the cases that need its files report
+ * `not tested`.
  */
 export function testLogStore(options: ConformanceOptions): void {
   checkKnownOptions('testLogStore', options, NAMES);
@@ -56,6 +59,9 @@ export function testLogStore(options: ConformanceOptions): void {
     throw invalidArgument('testLogStore: freesSpaceWithinBytes must be a whole number above 0');
   }
   const long = options.long ?? process.env['HOLDFAST_CONFORMANCE_LONG'] !== undefined;
+  let location: Promise<DataLocation> | undefined;
+  const isElsewhere = async (): Promise<boolean> =>
+    options.durable !== false && (await (location ??= locateData(options.create))) === 'elsewhere';
   const define: Define = (name, run) => {
     // A rest parameter keeps the arity at 0: Jest and Mocha treat a first parameter as a callback.
     options.test(name, async (...[context]: unknown[]) => {
@@ -65,12 +71,23 @@ export function testLogStore(options: ConformanceOptions): void {
           throw rig.findings.explained(error);
         });
         rig.findings.assertNone();
-        for (const gap of rig.gaps) report(context, `not tested: ${gap}`);
+        for (const gap of rig.gaps) reportNotTested(context, gap);
       } finally {
-        await rig.dispose();
+        await rig.dispose(async (directory) => {
+          if (!(await isElsewhere())) return;
+          await destroyData((path) => rig.create(rig.shared(path)), directory);
+        });
       }
     });
   };
+  /** Defines cases that change or replace the store's files, and so need its data to be there. */
+  const onFiles =
+    (what: string, remedy: string): Define =>
+    (name, run) =>
+      define(name, async (rig) => {
+        if (await isElsewhere()) rig.gaps.push(`${what}, because ${ELSEWHERE}. ${remedy}`);
+        else await run(rig);
+      });
   defineMethods(define, options.durable !== false);
   defineBoundaries(define);
   defineSnapshots(define);
@@ -81,10 +98,12 @@ export function testLogStore(options: ConformanceOptions): void {
   if (options.durable === false) {
     return leaveOut('kills, power cuts, disk faults, damage and space, because of durable: false');
   }
-  defineSpace(define, limit);
-  defineDamage(define, options);
+  defineSpace(define, isElsewhere, limit);
+  defineDamage(define, onFiles('damage', DAMAGE_REMEDY), options);
   defineCrashes(define, options, long);
-  if (options.systemCalls !== false) return defineRecorded(define, options, long);
+  if (options.systemCalls !== false) {
+    return defineRecorded(onFiles('power cuts and disk faults', DISK_REMEDY), options, long);
+  }
   leaveOut('syncs, power cuts, short writes and a full disk, because of systemCalls: false');
 }
 

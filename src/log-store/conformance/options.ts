@@ -8,8 +8,8 @@ interface CommonOptions {
   readonly test: (name: string, run: () => Promise<void>) => unknown;
   /**
    * Creates a store that keeps everything in this directory, which exists and belongs to the store
-   * alone. Called again with the same directory for a second store over the same data. Must not
-   * open the store.
+   * alone. A store on a server derives the name of its table from the directory. Called again with
+   * the same directory for a second store over the same data. Must not open the store.
    */
   readonly create: CreateStore;
   /**
@@ -31,7 +31,7 @@ export interface DurableStoreOptions extends CommonOptions {
   /**
    * Damages the stored record that contains `needle`, which no other record contains. By default
    * one bit is flipped wherever `needle` is found in the directory's files. A store that compresses
-   * or encrypts its data has to locate the record itself.
+   * or encrypts its data, or keeps them on a server, has to locate the record itself.
    */
   readonly damage?: (directory: string, needle: Uint8Array) => void | Promise<void>;
   /**

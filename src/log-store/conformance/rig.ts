@@ -34,7 +34,7 @@ export class Rig {
   /** Descriptions of the checks that the case had to skip. They are reported if it passes. */
   readonly gaps: string[] = [];
 
-  constructor(options: ConformanceOptions) {
+  constructor(options: Pick<ConformanceOptions, 'create' | 'durable'>) {
     this.#create = options.create;
     this.#durable = options.durable !== false;
   }
@@ -95,9 +95,13 @@ export class Rig {
     return { store, recovered };
   }
 
-  async dispose(): Promise<void> {
+  /** Closes the stores, and removes the directories. `tidy` is called first with each of them. */
+  async dispose(tidy?: (directory: string) => Promise<void>): Promise<void> {
     for (const store of this.#drivers.keys()) await store.close().catch(() => {});
-    for (const path of this.#directories) rmSync(path, { recursive: true, force: true });
+    for (const path of this.#directories) {
+      await tidy?.(path);
+      rmSync(path, { recursive: true, force: true });
+    }
   }
 }
 

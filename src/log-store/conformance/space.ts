@@ -54,7 +54,12 @@ function bytesIn(directory: string): number {
   return sum;
 }
 
-async function freesSpace(rig: Rig, garbage: Garbage, limitBytes: number): Promise<void> {
+async function freesSpace(
+  rig: Rig,
+  garbage: Garbage,
+  isElsewhere: boolean,
+  limitBytes: number,
+): Promise<void> {
   const directory = rig.directory();
   const store = await rig.open(directory);
   const random = new Random(8);
@@ -70,13 +75,15 @@ async function freesSpace(rig: Rig, garbage: Garbage, limitBytes: number): Promi
   await write();
   await reopen();
   await rig.assertOnlyCurrentSnapshot(store);
+  if (isElsewhere) {
+    rig.gaps.push(
+      'freeing of space, because the store keeps its data outside the directory given to it. ' +
+        'Check yourself that it frees space',
+    );
+    return;
+  }
   const isOver = (): boolean => rounds >= MIN_ROUNDS && (hasFreed() || rounds * MIB >= limitBytes);
   while (!isOver()) await write();
-  if (bytesIn(directory) === 0)
-    rig.gaps.push(
-      'freeing of space, because the store has no data in the directory given to it. ' +
-        'If it keeps them elsewhere, check yourself that it frees space',
-    );
   if (hasFreed()) return;
   const held = Math.round(bytesIn(directory) / MIB);
   await reopen();
@@ -95,11 +102,15 @@ async function freesSpace(rig: Rig, garbage: Garbage, limitBytes: number): Promi
   );
 }
 
-export function defineSpace(define: Define, limitBytes: number = DEFAULT_LIMIT_BYTES): void {
-  define('[LOG-37] the space of replaced snapshots is freed', (rig) =>
-    freesSpace(rig, SNAPSHOTS, limitBytes),
+export function defineSpace(
+  define: Define,
+  isElsewhere: () => Promise<boolean>,
+  limitBytes: number = DEFAULT_LIMIT_BYTES,
+): void {
+  define('[LOG-37] the space of replaced snapshots is freed', async (rig) =>
+    freesSpace(rig, SNAPSHOTS, await isElsewhere(), limitBytes),
   );
-  define('[LOG-37] the space of compacted entries is freed', (rig) =>
-    freesSpace(rig, ENTRIES, limitBytes),
+  define('[LOG-37] the space of compacted entries is freed', async (rig) =>
+    freesSpace(rig, ENTRIES, await isElsewhere(), limitBytes),
   );
 }

@@ -5,13 +5,14 @@
 import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { HoldfastError } from '../../base/index.ts';
+import type { MediumReader } from '../awaited-medium.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../block-medium.ts';
 import { verifyBlock } from '../block-verify.ts';
 import { syncNames } from '../../system/sync-names.ts';
 import { makeDirectory, dataDirectoryError } from '../directory.ts';
-import { corruptDataError, readFailure, writeFailure } from '../errors.ts';
-import { lockPath, type PathLock } from '../lock/path-lock.ts';
-import { startDiskThread } from '../log-writes.ts';
+import { corruptDataError, noStoreError, readFailure, writeFailure } from '../errors.ts';
+import { lockForReading, lockPath, type PathLock } from '../lock/path-lock.ts';
+import { releaseDiskThreads, retainDiskThreads } from '../log-writes.ts';
 import { ReadBuffer } from '../read-buffer.ts';
 import { ScanPauses } from '../scan-pauses.ts';
 import { SnapshotFiles } from '../snapshot-files.ts';
@@ -95,7 +96,7 @@ export class FileMedium implements BlockMedium {
   }
 
   async open(identity: Uint8Array): Promise<readonly string[]> {
-    startDiskThread();
+    retainDiskThreads(this);
     if (directoryState(this.#path, LAYOUT) === 'absent') makeDirectory(this.#path);
     await this.#takeLock();
     this.#hasFailed = false;
@@ -106,6 +107,14 @@ export class FileMedium implements BlockMedium {
     return state === 'unfinished'
       ? ['an interrupted creation of the store was started again: no action is needed']
       : repaired;
+  }
+
+  async openReader(): Promise<MediumReader> {
+    if (directoryState(this.#path, LAYOUT) !== 'store') throw noStoreError(this.#path);
+    this.#lock = await lockForReading(this.#path, join(this.#path, OWNER));
+    this.#files.forbidWrites();
+    await this.#load();
+    return this;
   }
 
   async #create(identity: Uint8Array): Promise<readonly string[]> {
@@ -122,7 +131,8 @@ export class FileMedium implements BlockMedium {
     return [];
   }
 
-  async #recover(): Promise<readonly string[]> {
+  /** Reads the journal, and returns its newest segment. Writes nothing. */
+  async #load(): Promise<SegmentFrames> {
     const buffer = new ReadBuffer();
     let newest: SegmentFrames | undefined;
     try {
@@ -132,7 +142,13 @@ export class FileMedium implements BlockMedium {
       throw error instanceof HoldfastError ? error : dataDirectoryError(this.#path, error);
     }
     if (newest === undefined) throw corruptDataError('identity', `${this.#path} has no log`);
-    const { segment, lastBytes, isTorn } = newest;
+    return newest;
+  }
+
+  async #recover(): Promise<readonly string[]> {
+    const { segment, frames, lastBytes, isTorn } = await this.#load();
+    this.#files.retireThrough(segment.number);
+    await this.#files.releaseBefore(frames.at(-1)?.oldestSegment ?? segment.number);
     try {
       // Rewrite the last frame. It may exist only in the page cache, which treats it as written if
       // an earlier sync has failed.
@@ -212,8 +228,6 @@ export class FileMedium implements BlockMedium {
       throw this.#damaged(`a write after it is unreadable, at or before segment ${number}`);
     }
     finish();
-    this.#files.retireThrough(last);
-    for (const number of present) if (number < oldest) await this.#files.release(number);
   }
 
   #read(number: number, buffer: ReadBuffer): SegmentFrames {
@@ -378,6 +392,7 @@ export class FileMedium implements BlockMedium {
     this.#records.clear();
     this.#blocks.clear();
     this.#lastFrame = 0;
+    releaseDiskThreads(this);
     const lock = this.#lock;
     this.#lock = undefined;
     await lock?.release();

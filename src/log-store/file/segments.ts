@@ -124,6 +124,7 @@ export class SegmentFiles {
   readonly #unwanted = new Set<number>();
   /** The files of segments up to this number are never reused: see `retireThrough`. */
   #retiredThrough = 0;
+  #access = constants.O_RDWR;
 
   constructor(directory: string, syncs: boolean) {
     this.#directory = directory;
@@ -140,8 +141,13 @@ export class SegmentFiles {
     return names.map((name) => Number.parseInt(name, 10)).toSorted((a, b) => a - b);
   }
 
+  /** Opens segments for reading only, until `reset`. */
+  forbidWrites(): void {
+    this.#access = constants.O_RDONLY;
+  }
+
   open(number: number, creation = 0): Segment {
-    const flags = constants.O_RDWR | (this.#writes ? SYNCED_WRITES : 0) | creation;
+    const flags = this.#access | (this.#writes ? SYNCED_WRITES : 0) | creation;
     return new Segment(number, openSync(this.#path(number), flags, 0o600), this.#writes);
   }
 
@@ -193,6 +199,11 @@ export class SegmentFiles {
     }
   }
 
+  /** Releases all segments with a lower number. */
+  async releaseBefore(oldest: number): Promise<void> {
+    for (const number of this.numbers()) if (number < oldest) await this.release(number);
+  }
+
   /** Deletes the spare files, to free disk space. */
   async removeSpares(): Promise<void> {
     for (const number of this.#spares.splice(0)) await rm(this.#path(number), { force: true });
@@ -208,5 +219,6 @@ export class SegmentFiles {
     this.#spares = [];
     this.#unwanted.clear();
     this.#retiredThrough = 0;
+    this.#access = constants.O_RDWR;
   }
 }

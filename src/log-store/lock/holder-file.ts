@@ -14,6 +14,8 @@ export interface Holder {
   readonly clusterId: string;
   readonly address: string;
   readonly hasSecret?: boolean;
+  /** Present if the port admits only those who can read this file. */
+  readonly portKey?: string | undefined;
   /** Release 0.6.0 does not write it. */
   readonly hasBackups?: boolean;
   readonly pid: number;
@@ -32,6 +34,11 @@ export function holderSocket(data: string): string {
   return join(holderFolder(data), 'socket');
 }
 
+/** Returns the file with what a person must do before the holder can serve. */
+export function adviceFile(data: string): string {
+  return join(holderFolder(data), 'advice');
+}
+
 /** Returns the holder's socket if this process must use it in place of the holder's address. */
 export function socketTo(data: string, { network, address }: Holder): string | undefined {
   if (network === undefined || network === NETWORK) return undefined;
@@ -39,6 +46,12 @@ export function socketTo(data: string, { network, address }: Holder): string | u
   if (!isOfThisMachine(network) && !address.startsWith('127.')) return undefined;
   return existsSync(holderSocket(data)) ? holderSocket(data) : undefined;
 }
+
+/**
+ * Follows the `network` of a holder with a key. Release 0.8.0 knows no key, but then takes the
+ * holder for another container's, and uses its socket.
+ */
+const CLOSED = ' closed';
 
 const fileOf = (data: string): string => join(holderFolder(data), 'address');
 const inodeOf = (data: string): string => String(statSync(data, { bigint: true }).ino);
@@ -48,7 +61,8 @@ export function readHolder(data: string): Holder | undefined {
   try {
     const found = JSON.parse(readFileSync(fileOf(data), 'utf8')) as Holder & { inode: string };
     // The file in a copy of the project names the node of the original.
-    return found.inode === inodeOf(data) ? found : undefined;
+    if (found.inode !== inodeOf(data)) return undefined;
+    return found.network ? { ...found, network: found.network.replace(CLOSED, '') } : found;
   } catch {
     return undefined;
   }
@@ -58,7 +72,10 @@ export function readHolder(data: string): Holder | undefined {
 export function writeHolder(data: string, holder: Omit<Holder, 'pid' | 'host'> | undefined): void {
   const file = fileOf(data);
   if (holder === undefined) return rmSync(file, { force: true });
-  const own = { pid: process.pid, host: hostname(), network: NETWORK, inode: inodeOf(data) };
-  writeFileSync(`${file}.new`, JSON.stringify({ ...holder, ...own }));
+  const network = holder.portKey === undefined ? NETWORK : `${NETWORK}${CLOSED}`;
+  const own = { pid: process.pid, host: hostname(), network, inode: inodeOf(data) };
+  // A file that is left from a kill would keep its mode.
+  rmSync(`${file}.new`, { force: true });
+  writeFileSync(`${file}.new`, JSON.stringify({ ...holder, ...own }), { mode: 0o600 });
   renameSync(`${file}.new`, file);
 }

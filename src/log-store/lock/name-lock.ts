@@ -49,8 +49,8 @@ async function claimWithInode(path: string, name: string): Promise<SystemName> {
 /**
  * Binds an abstract socket under both its zero-padded and its short name, which Linux treats as
  * different. Node.js 20 always pads the name, and Node.js 22 does not (libuv pull request 4266).
- * Every version can bind the padded name. The short name is bound too where possible, because
- * Holdfast before 0.4.0 uses it on Node.js 22.
+ * Every version can bind the padded name. The short name is bound too where possible, because Bun
+ * can bind only that one.
  */
 async function claimAbstractName(name: string): Promise<SystemName> {
   const padded = await claimSocket(pad(name)).catch((error: NodeJS.ErrnoException) => {

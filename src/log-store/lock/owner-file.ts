@@ -193,8 +193,7 @@ export class OwnerFile {
     const now = new Date();
     try {
       writeSync(this.#file.descriptor, this.#countLine(), this.#text.length);
-      // Also set the mtime, which earlier releases watch. That makes a network file system flush
-      // the content too.
+      // Also set the mtime, which makes a network file system flush the content too.
       futimesSync(this.#file.descriptor, now, now);
     } catch {
       // Ignore a failed heartbeat. If the disk has failed, the store's next write reports that.

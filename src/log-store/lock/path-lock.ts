@@ -3,8 +3,8 @@
  *
  * - A kernel lock on a file beside the store: see `kernel-lock.ts`. A frozen owner keeps it.
  * - A socket or pipe name, which the system frees when the process ends. It works without kernel
- *   locks, and earlier releases check it. Processes in different network namespaces, such as two
- *   containers with one volume, do not see each other's names. See `name-lock.ts`.
+ *   locks. Processes in different network namespaces, such as two containers with one volume, do
+ *   not see each other's names. See `name-lock.ts`.
  * - An owner file beside the store, for processes that see neither: see `owner-file.ts`.
  *
  * POSIX locks are not enough: a process loses them when it closes any descriptor of the file, for
@@ -58,6 +58,27 @@ export async function lockPath(path: string, ownerFile: string): Promise<PathLoc
     };
   } catch (error) {
     lock?.release();
+    await name.release();
+    throw error;
+  }
+}
+
+/**
+ * Like `lockPath`, but changes no file. It keeps out only the stores that see the name lock, which
+ * is enough for a reader: it cannot harm a later owner.
+ */
+export async function lockForReading(path: string, ownerFile: string): Promise<PathLock> {
+  const pathId = identify(path);
+  const name = await orInUse(path, claimName(path, pathId));
+  try {
+    const isOnlySilent = await becomesSilent(ownerFile, { pathId, hasLock: false });
+    if (isOnlySilent === undefined) throw inUse(path);
+    return {
+      mayHaveFormerOwner: isOnlySilent,
+      lost: () => undefined,
+      release: () => name.release(),
+    };
+  } catch (error) {
     await name.release();
     throw error;
   }

@@ -33,7 +33,7 @@ export interface EffectOptions<E> {
   readonly concurrency?: number;
   /**
    * A call that takes longer counts as failed: its `signal` aborts, and its slot goes to another
-   * effect. By default there is no timeout, and a call that takes over 30 s logs a warning.
+   * effect. 15 minutes by default.
    */
   readonly timeout?: Duration;
   /**
@@ -71,6 +71,7 @@ const NAMES = optionNames<EffectOptions<unknown>>({
   onError: true,
 });
 const DEFAULT_CONCURRENCY = 16;
+const DEFAULT_TIMEOUT = '15m';
 const DEFAULT_BACKOFF: Backoff = { firstMs: 100, maxMs: 30_000 };
 
 /**
@@ -83,7 +84,7 @@ export function handlingOf<E>(
 ): { handler: EffectHandler<E>; options: EffectOptions<E>; settings: EffectSettings } {
   checkKnownOptions('effects', options, NAMES);
   const { signal, concurrency = DEFAULT_CONCURRENCY, onError = handler } = options;
-  const { timeout, attempts = Infinity, retryDelay } = options;
+  const { timeout = DEFAULT_TIMEOUT, attempts = Infinity, retryDelay } = options;
   if (typeof handler !== 'function') reject('the handler must be a function');
   if (typeof onError !== 'function') reject('onError must be a function');
   if (signal !== undefined && typeof signal.aborted !== 'boolean') {
@@ -91,7 +92,7 @@ export function handlingOf<E>(
   }
   checkCount('concurrency', concurrency);
   if (attempts !== Infinity) checkCount('attempts', attempts);
-  const timeoutMs = timeout === undefined ? undefined : timerMs(timeout, 'timeout');
+  const timeoutMs = timerMs(timeout, 'timeout');
   return {
     handler: bindContext(handler),
     options: {

@@ -17,12 +17,6 @@ const CALLS_PER_ITERATION = 256;
 /** Without `onError`, a warning is emitted when an effect has failed this many times. */
 const WARNED_ATTEMPT = 3;
 /**
- * If no `timeout` is set, a handler call that runs this long logs a warning, at most once in
- * `WARN_AGAIN_MS`.
- */
-const SLOW_MS = 30_000;
-const WARN_AGAIN_MS = 600_000;
-/**
  * The interval for repeating the failure report of an effect without attempts left, until the
  * cluster has set the effect aside as a dead letter.
  */
@@ -83,7 +77,6 @@ export class EffectRunner<E> {
   #running = 0;
   #callsInIteration = 0;
   #isFinishing = false;
-  #hasWarned = false;
   /** The functions that cancel the pending timers. */
   readonly #pauses = new Set<() => void>();
   /**
@@ -257,17 +250,20 @@ export class EffectRunner<E> {
     const counted = this.#count(job);
     if (counted !== undefined) await counted;
     if (this.#isOver) return;
-    const timeout = settings.timeoutMs === undefined ? undefined : new AbortController();
-    const signal = timeout?.signal ?? lost;
-    const abort = (): void => timeout?.abort(lost.reason);
-    if (timeout !== undefined) lost.addEventListener('abort', abort);
+    const controller = new AbortController();
+    const { signal } = controller;
+    const abort = (): void => controller.abort(lost.reason);
+    lost.addEventListener('abort', abort);
     const call: EffectCall<E> = { ...pending, attempt: job.attempts + 1, signal };
     let cancelDeadline: (() => void) | undefined;
     this.#called.add(pending.id);
     try {
       await new Promise<void>((resolve, reject) => {
-        const late = (): void => this.#isLate(pending.id, timeout, reject);
-        cancelDeadline = timers.setDeadline(settings.timeoutMs ?? SLOW_MS, late);
+        cancelDeadline = timers.setDeadline(settings.timeoutMs, () => {
+          const error = timedOut(pending.id, settings.timeoutMs);
+          reject(error);
+          controller.abort(error);
+        });
         this.#handle(call).then(resolve, reject);
       });
       handlerEnded(pending, true);
@@ -293,22 +289,6 @@ export class EffectRunner<E> {
     await this.#parts.handler(call.effect, call);
     this.#failing.delete(call.id);
     this.#parts.done.add(call.id, call.id);
-  }
-
-  #isLate(id: string, timeout: AbortController | undefined, fail: (error: Error) => void): void {
-    const { settings, warn } = this.#parts;
-    if (timeout !== undefined) {
-      const text = `the handler of effect ${id} did not end within ${settings.timeoutMs} ms`;
-      const error = new HoldfastError('timeout', text, { outcome: 'unknown' });
-      fail(error);
-      timeout.abort(error);
-    } else if (!this.#hasWarned && !this.#isOver) {
-      this.#hasWarned = true;
-      this.#later(WARN_AGAIN_MS, () => (this.#hasWarned = false));
-      const share = `${this.#running} of at most ${settings.concurrency} handlers are running`;
-      const remedy = 'Give `effects` a `timeout`, so that hung handlers cannot stop other effects';
-      warn(`the handler of effect ${id} has run for ${SLOW_MS / 1000} s, and ${share}. ${remedy}`);
-    }
   }
 
   #failed(job: Job<E>, error: unknown): void {
@@ -371,4 +351,9 @@ export function warningOfRepeats(
     const fact = `the handler of effect ${id} has thrown ${attempt} times: ${messageOf(error)}`;
     warn(`${fact}. Give \`effects\` an \`onError\` to see each error`, { effect: id, error });
   };
+}
+
+function timedOut(id: string, timeoutMs: number): HoldfastError {
+  const text = `the handler of effect ${id} did not end within ${timeoutMs} ms`;
+  return new HoldfastError('timeout', text, { outcome: 'unknown' });
 }

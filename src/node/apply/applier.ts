@@ -48,6 +48,10 @@ export interface ApplierHandlers {
   applied(entry: Entry, result: Result, isLast: boolean): void;
   /** Whether a caller of this node may wait for the result of this entry. */
   isAwaited(index: LogIndex): boolean;
+  /** Whether this node leads, and its log has no room for further commands. */
+  isOverloaded(): boolean;
+  /** Whether commands have to wait. Other entries are applied up to the next command. */
+  holdsCommands(): boolean;
   /** Called after each batch of entries, and after a restore. */
   batchApplied(index: LogIndex): void;
   /** Called once this snapshot has replaced the state. */
@@ -89,6 +93,8 @@ export class Applier {
   #restoredBytes = { done: 0, all: 0 };
   /** The snapshot to restore after the current one. */
   #restoreNext: SnapshotMeta | undefined;
+  /** The machine has had the commands through this index since before the start. */
+  #resumeIndex = 0;
 
   constructor(
     runtime: Runtime,
@@ -123,12 +129,22 @@ export class Applier {
     return this.#time;
   }
 
+  get version(): number {
+    return this.#version;
+  }
+
   /**
    * Whether the state machine holds exactly the state at `index`. It does not while a snapshot is
-   * being restored or a command is partly applied.
+   * being restored, a command is partly applied, or the machine is ahead.
    */
   get isReadable(): boolean {
+    if (this.isMachineAhead) return false;
     return !this.#restoring && !this.#calls.isUnfinished;
+  }
+
+  /** Whether the machine has kept a later state than that at `index`: see `resume`. */
+  get isMachineAhead(): boolean {
+    return this.#index < this.#resumeIndex;
   }
 
   /** The progress of the running restore; undefined if there is none. */
@@ -140,11 +156,16 @@ export class Applier {
 
   /** Whether `run` would apply anything. */
   get hasWork(): boolean {
-    return !this.#restoring && this.#isBehind;
+    return !this.#restoring && this.#hasNext;
   }
 
-  get #isBehind(): boolean {
-    return this.#head < this.#queue.length;
+  get #hasNext(): boolean {
+    if (this.#head >= this.#queue.length) return false;
+    return !this.#handlers.holdsCommands() || !this.#isForMachine(this.#queue[this.#head]!);
+  }
+
+  #isForMachine(entry: Entry): boolean {
+    return entry.type === 'command' && entry.index > this.#resumeIndex;
   }
 
   get hasBacklog(): boolean {
@@ -182,27 +203,42 @@ export class Applier {
     this.#head = 0;
   }
 
-  /** Replaces the state with the store's snapshot. Entries wait until that is done. */
-  restore(snapshot: SnapshotMeta): void {
+  /**
+   * Starts from the state that the machine has kept, at `index`, in place of the store's snapshot.
+   * The entries in between count as applied once they are committed, but do not reach the machine.
+   */
+  resume(snapshot: SnapshotMeta, index: LogIndex): void {
+    this.#resumeIndex = index;
+    this.#restored(snapshot);
+  }
+
+  /**
+   * Replaces the state with the store's snapshot. Entries wait until that is done.
+   * @param checked at a start: rejects if the machine must not get that snapshot
+   */
+  restore(snapshot: SnapshotMeta, checked?: Promise<void>): void {
     // The snapshot includes all queued entries, and any partly applied command.
     this.#queue = [];
     this.#head = 0;
     this.#queuedBytes = 0;
     this.#calls.giveUp();
+    this.#resumeIndex = 0;
     if (this.#restoring) this.#restoreNext = snapshot;
-    else this.#beginRestore();
+    else this.#beginRestore(checked);
   }
 
-  #beginRestore(): void {
+  #beginRestore(checked?: Promise<void>): void {
     this.#restoring = true;
     this.#restoreBegunAt = this.#runtime.environment.now();
     const noteRead = (done: number, all: number): void => {
       this.#restoredBytes = { done, all };
     };
     noteRead(0, 0);
+    const restore = (): Promise<SnapshotMeta> =>
+      restoreFrom(this.#store, this.#stateMachine, this.#runtime.environment, noteRead);
     settle(
       this.#runtime,
-      restoreFrom(this.#store, this.#stateMachine, this.#runtime.environment, noteRead),
+      checked?.then(restore) ?? restore(),
       (restored) => this.#restored(restored),
       (error) => this.#restoreFailed(error),
     );
@@ -245,7 +281,7 @@ export class Applier {
     // command.
     const isResumed = calls.isUnfinished;
     let now = environment.now();
-    const until = now + (this.hasBacklog ? BACKLOG_BUDGET_MS : BUDGET_MS);
+    const until = now + this.#budgetMs();
     do {
       const begunAt = now;
       const results = calls.isUnfinished
@@ -258,11 +294,17 @@ export class Applier {
       if (results !== undefined) this.#finished(results);
       else if (environment.endsTurn?.() === true) break;
       if (isResumed && !calls.isUnfinished) break;
-    } while (this.#isBehind && now <= until);
+    } while (this.#hasNext && now <= until);
     if (calls.isUnfinished) return true;
     if (this.#index > this.#notifiedIndex) this.#notifyBatch();
     this.#dropApplied();
-    return this.#isBehind;
+    return this.#hasNext;
+  }
+
+  /** An overloaded leader must not spend its iterations on the requests that it rejects. */
+  #budgetMs(): number {
+    if (!this.#handlers.isOverloaded()) return this.hasBacklog ? BACKLOG_BUDGET_MS : BUDGET_MS;
+    return Math.max(BACKLOG_BUDGET_MS, (this.#runtime.stalls?.iterationMs ?? 0) / 2);
   }
 
   #notifyBatch(): void {
@@ -289,7 +331,7 @@ export class Applier {
       const membership = decodeMembership(entry.data);
       this.#version = notifyVersions(this.#stateMachine, { ...entry, membership });
     }
-    if (entry.type !== 'command') return [NO_RESULT];
+    if (!this.#isForMachine(entry)) return [NO_RESULT];
     this.#readAhead(entry);
     const commands = this.#calls.takesBatch(entry) ? this.#nextCommands() : [entry];
     return this.#calls.apply(commands, this.#version, this.#handlers.isAwaited(entry.index));

@@ -11,7 +11,7 @@ export class CatchUp {
   readonly #applier: Applier;
   /**
    * The index and time at which the replay of the stored log began. One object for both would
-   * make Node.js 24 deoptimize the callers of `isReplaying` over and over.
+   * make V8 deoptimize the callers of `isReplaying` over and over.
    */
   #fromIndex: LogIndex;
   #fromAt: number;

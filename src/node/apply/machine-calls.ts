@@ -1,5 +1,6 @@
 /** Calls the state machine for committed commands, and converts what it returns into results. */
 import {
+  comesFromDatabase,
   HoldfastError,
   isBytes,
   isRejection,
@@ -13,6 +14,7 @@ import type { Environment } from '../runtime/contract.ts';
 import type { AppliedCommand, EntryParts, StateMachine } from '../runtime/state-machine.ts';
 import { applyFailure, describeResult } from './apply-failure.ts';
 import type { EntrySkips } from './entry-skips.ts';
+import { isResumable } from './resume.ts';
 import { WHOLE_COMMAND } from './skip-token.ts';
 
 /** The result of a command. An error here is deterministic: every replica gets the same one. */
@@ -144,7 +146,10 @@ export class MachineCalls {
   }
 
   #rejected(entry: Entry, error: unknown): HoldfastError {
-    if (stopsNode(error)) throw applyFailure(entry.index, error, this.#skips.withCurrentPart());
+    // The errors of an unknown database look the same as rejections.
+    if (stopsNode(error) || isResumable(this.#machine)) {
+      throw applyFailure(entry.index, error, this.#skips.withCurrentPart());
+    }
     const text = `the state machine threw at log index ${entry.index}: ${messageOf(error)}`;
     this.#environment.log('error', `${text}. The node continues; check \`apply\` for a bug`);
     return new HoldfastError('invalid-command', text, { cause: error });
@@ -187,9 +192,8 @@ export function isUnfinished(
 
 /** Whether an error of `apply` stops this node, because other replicas may not have hit it. */
 function stopsNode(error: unknown): boolean {
-  return (
-    error instanceof NewerFormatError || error instanceof WrongProgramError || !isRejection(error)
-  );
+  if (error instanceof NewerFormatError || error instanceof WrongProgramError) return true;
+  return !isRejection(error) || comesFromDatabase(error);
 }
 
 function given(entry: Entry, version: number, parts?: EntryParts): AppliedCommand {

@@ -23,6 +23,7 @@ export class ReplayTarget {
    * a new id, and that entry comes after everything it can have applied on the old disk.
    */
   #isAdmitted: boolean;
+  #isReached = false;
 
   constructor(runtime: Runtime, raft: Raft, applier: Applier, store: LogStore, storeId: string) {
     this.#runtime = runtime;
@@ -44,6 +45,11 @@ export class ReplayTarget {
     this.#isAdmitted ||=
       index >= this.#raft.snapshotIndex && this.#namesStore(this.#raft.membershipAt(index));
     return this.#isAdmitted ? this.#raft.inheritedIndex : Infinity;
+  }
+
+  /** Whether the state is at least as new as any that this node served before its restart. */
+  get isReached(): boolean {
+    return (this.#isReached ||= this.#applier.index >= this.target);
   }
 
   #namesStore(membership: Membership): boolean {

@@ -2,13 +2,15 @@
  * On the leader, adjusts the membership to the running replicas. Each replica regularly sends the
  * leader an offer: its address, zone, versions and state.
  */
-import { MIB, releaseOf, type ReplicaSummary } from '../../base/index.ts';
+import { describeFewVoters, HoldfastError, lacksVoters, MIB, releaseOf } from '../../base/index.ts';
+import { supports, type ReplicaSummary } from '../../base/index.ts';
 import { isJoint, levelOf, memberOf } from '../../raft/index.ts';
-import type { Member, NodeId, Raft, RaftStatus, Term } from '../../raft/index.ts';
+import type { Member, NodeId, Raft, RaftStatus, Seal, Term } from '../../raft/index.ts';
 import type { Offer, Placement } from '../../transport/index.ts';
 import type { Known } from '../members/cluster-level.ts';
 import type { Peers } from '../members/peers.ts';
-import type { AutopilotCalls, NodeOptions } from '../runtime/contract.ts';
+import type { AutopilotCalls } from '../runtime/autopilot-calls.ts';
+import type { NodeOptions } from '../runtime/contract.ts';
 import { plan, type Candidate, type Plan, type Policy } from './plan.ts';
 import { MAX_REPLICAS, Roster, summaryOf } from './roster.ts';
 
@@ -21,6 +23,10 @@ const COLLECT_MS = 1_500;
 const STALL_MS = 1_000;
 /** A leadership transfer delays writes, so a failed one is retried only after this long. */
 const TRANSFER_AGAIN_MS = 5_000;
+const SEALED = 'all replicas are stopping, or still starting: retry';
+const IS_TEST =
+  'it is a test (NODE_ENV=test, or `node --test`), and the cluster runs in production: unset ' +
+  'HOLDFAST_DISCOVER and HOLDFAST_DATA, so that it gets a temporary folder';
 const TOO_MANY = `the cluster has too many replicas: scale it down to at most ${MAX_REPLICAS}`;
 
 /**
@@ -42,6 +48,8 @@ interface Leadership {
    * change is in progress.
    */
   plan: Plan | undefined;
+  /** The seal that this leader wants in the log. */
+  seal: Seal | undefined;
 }
 
 export class Autopilot implements AutopilotCalls {
@@ -54,13 +62,13 @@ export class Autopilot implements AutopilotCalls {
 
   constructor(
     options: NodeOptions,
-    { voters, isEphemeral = false }: NonNullable<NodeOptions['autopilot']>,
+    { voters }: NonNullable<NodeOptions['autopilot']>,
     raft: Raft,
     peers: Peers,
     stamp: () => number,
   ) {
     this.#options = options;
-    this.#policy = { voters, isEphemeral, voteDelayMs: options.settings.voteDelayMs };
+    this.#policy = { voters, voteDelayMs: options.settings.voteDelayMs };
     this.#raft = raft;
     this.#peers = peers;
     this.#stamp = stamp;
@@ -83,14 +91,47 @@ export class Autopilot implements AutopilotCalls {
       tickedAtMs: nowMs - PLAN_EVERY_MS,
       replicas: [],
       plan: undefined,
+      seal: undefined,
     };
     return this.#last;
+  }
+
+  /** Returns the error for clients' commands while the loss of one disk could cost them. */
+  rejection(): HoldfastError | undefined {
+    if (this.seal === 'closed') return new HoldfastError('stopped', SEALED);
+    if (!this.lacksVoters) return undefined;
+    return new HoldfastError('no-quorum', describeFewVoters(this.#policy.voters));
+  }
+
+  get lacksVoters(): boolean {
+    return lacksVoters(this.#raft.membership.voters.length, this.#policy.voters);
+  }
+
+  get seal(): Seal | undefined {
+    return this.#raft.membership.seal;
+  }
+
+  setSeal(seal: Seal): boolean {
+    const leadership = this.#leadership();
+    if (leadership !== undefined) leadership.seal = seal;
+    return this.seal === seal || !this.#hasSeals;
+  }
+
+  get #hasSeals(): boolean {
+    return supports(levelOf(this.#raft.membership), 'loggedSeal');
+  }
+
+  /** If Raft rejects the change, a later tick repeats it. */
+  #writeSeal({ seal }: Leadership): void {
+    if (seal === undefined || seal === this.seal || !this.#hasSeals) return;
+    this.#raft.changeMembership({ ...this.#raft.membership, seal }, this.#stamp());
   }
 
   place(offer: Offer): Placement | undefined {
     const leadership = this.#leadership();
     if (leadership === undefined) return undefined;
-    const lacksVersion = this.#lacksVersion(offer);
+    const isLive = leadership.roster.offerOf(this.#options.id)?.stage === 'production';
+    const lacksVersion = isLive && offer.stage === 'test' ? IS_TEST : this.#lacksVersion(offer);
     const lacks = lacksVersion || this.#lacksMemory(offer);
     const nowMs = this.#options.environment.now();
     // A replica that cannot hold the data counts as leaving.
@@ -139,7 +180,9 @@ export class Autopilot implements AutopilotCalls {
 
   tick(nowMs: number): void {
     const leadership = this.#leadership();
-    if (leadership === undefined || nowMs - leadership.tickedAtMs < PLAN_EVERY_MS) return;
+    if (leadership === undefined) return;
+    this.#writeSeal(leadership);
+    if (nowMs - leadership.tickedAtMs < PLAN_EVERY_MS) return;
     const slackMs = this.#peers.slackMs();
     const hasStalled = nowMs - leadership.tickedAtMs > STALL_MS + slackMs;
     leadership.tickedAtMs = nowMs;
@@ -169,7 +212,9 @@ export class Autopilot implements AutopilotCalls {
     }
     const promotable = membership.promotable.filter((id) => learners.includes(id));
     const target = { voters, learners, promotable, members };
-    const result = this.#raft.changeMembership(target, this.#stamp());
+    // Under load, a busy successor always lags behind the voters whose place it must take.
+    const isUrgent = replicas.some(({ role, state }) => role === 'voter' && state !== 'up');
+    const result = this.#raft.changeMembership(target, this.#stamp(), isUrgent);
     if (result.type !== 'appended') return result.reason !== 'unchanged';
     for (const { id, address, role, state } of replicas) {
       const isLost = state === 'dead' || state === 'replaced';
@@ -249,7 +294,12 @@ export class Autopilot implements AutopilotCalls {
 
 function waitsFor(leadership: Leadership, { id, address }: Offer): string {
   const { roster, replicas } = leadership;
-  const pending = leadership.plan?.pending;
+  // A voter that returns adds to the majority, so it waits for no voter that is still away.
+  const isVoter = replicas.some((one) => one.id === id && one.role === 'voter');
+  const away = replicas.filter(
+    ({ role, state }) => isVoter && role === 'voter' && state === 'quiet',
+  );
+  const pending = leadership.plan?.pending.filter((one) => !away.some((voter) => voter.id === one));
   if (roster.isExcluded(id)) {
     const remedy = 'open that port or set advertise. If it logs disk errors, repair its disk';
     return `the leader cannot replicate to this replica at ${address}: ${remedy}`;

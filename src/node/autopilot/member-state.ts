@@ -5,8 +5,8 @@ import type { Candidate } from './plan.ts';
 /** A spare or standby that has been silent for this long loses its role to other replicas. */
 const QUIET_MS = 3_000;
 /**
- * The silence after which a member counts as dead. It is short, because replicas have ephemeral
- * disks, and each missing copy puts the data at risk.
+ * The silence after which a member counts as dead, and a successor may take its vote. It is short,
+ * because a second failure would stop the cluster meanwhile.
  */
 const DEAD_MS = 10_000;
 /** A new member needs the time of this many responses to learn of its role, start and connect. */

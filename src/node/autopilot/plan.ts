@@ -7,11 +7,13 @@ import type { NodeId } from '../../raft/index.ts';
  * their successors became ready.
  */
 const DEPLOY_MS = 60_000;
-/** During a deploy, this many new replicas must hold the data before any of them reports ready. */
-const NEW_COPIES = 2;
+/** During a deploy, at least this many new replicas hold the data before any reports ready. */
+const MIN_NEW_COPIES = 2;
 /** The ages in offers are not exact. This margin keeps a vote from going back and forth. */
 const AGE_MARGIN_MS = 1_000;
 const ROLE_ORDER: readonly ReplicaRole[] = ['voter', 'standby', 'spare'];
+/** Voters without a successor keep their votes in this order: the likeliest to respond first. */
+const RETURN_ORDER = ['up', 'quiet', 'leaving', 'late', 'dead', 'replaced'];
 
 export interface Candidate {
   readonly id: NodeId;
@@ -31,8 +33,6 @@ export interface Candidate {
   readonly readyMs: number;
   /** The member has made no offer, as a node with fixed peers. Such a node ends once removed. */
   readonly isFixed?: boolean;
-  /** The member is connected and has reported no fault, so only its silence speaks against it. */
-  readonly isConnected?: boolean;
 }
 
 export interface Plan {
@@ -47,8 +47,6 @@ export interface Plan {
 export interface Policy {
   /** The wanted number of voters. */
   readonly voters: number;
-  /** Whether a voter that has ended never returns. */
-  readonly isEphemeral: boolean;
   /** A replica is proven once it has been ready for this long. */
   readonly voteDelayMs: number;
 }
@@ -58,45 +56,43 @@ type Seniors = (replica: Candidate) => number;
 
 /**
  * Returns the next membership. It is safe to reach from the current one in one joint change.
- * Standbys are Raft's learners. Silence is only a suspicion: it never removes a majority, and a
- * silent voter that is still connected gives way only to a successor.
+ * Standbys are Raft's learners. A voter that stops or is silent may return, so it keeps its vote
+ * until a successor takes it.
  */
 export function plan(replicas: readonly Candidate[], policy: Policy): Plan {
   const voters = replicas.filter(({ role }) => role === 'voter');
   const dead = voters.filter(({ state }) => state === 'dead');
-  const keeping = (kept: readonly Candidate[]): Plan => {
-    const doubted = replicas.map((one): Candidate =>
-      kept.includes(one) ? { ...one, state: 'quiet' } : one,
-    );
-    return planAsAssessed(doubted, policy);
-  };
-  // Such a removal could commit only with the help of the removed, which would then be alive.
-  if (2 * dead.length >= voters.length) return keeping(dead);
-  const next = planAsAssessed(replicas, policy);
-  const shrinks = next.voters.length < Math.min(policy.voters, voters.length);
-  return shrinks ? keeping(dead.filter(({ isConnected }) => isConnected)) : next;
+  if (2 * dead.length < voters.length) return planAsAssessed(replicas, policy);
+  // Such a change could commit only with the help of the dead, which would then be alive.
+  const doubted = replicas.map((one): Candidate =>
+    dead.includes(one) ? { ...one, state: 'quiet' } : one,
+  );
+  return planAsAssessed(doubted, policy);
 }
 
 /** Plans as if each replica's state were certain. */
-function planAsAssessed(replicas: readonly Candidate[], given: Policy): Plan {
+function planAsAssessed(replicas: readonly Candidate[], policy: Policy): Plan {
   const present = replicas.filter(({ role }) => role === 'voter');
-  const wantedVoters = Math.max(given.voters, present.some(mustStay) ? present.length : 0);
-  const policy = { ...given, voters: wantedVoters };
+  const wantedVoters = Math.max(policy.voters, present.some(mustStay) ? present.length : 0);
   const staying = replicas.filter(({ state, role }) => {
     return state === 'up' || (state === 'quiet' && role !== 'spare');
   });
   const seniors = seniorsAmong(staying, policy.voteDelayMs);
   const wanted = wantedMembers(staying, wantedVoters, seniors);
-  const successors = wanted.slice(0, votesOf(wanted, present.length, policy, seniors));
-  const voters = nextVoters(present, wanted, successors, policy);
-  // A standby must not share a voter's address: each would get the other's connections.
-  const isFree = (one: Candidate): boolean =>
-    voters.every(({ address }) => address !== one.address);
+  // A member must not share a voter's address: each would get the other's connections.
+  const isFreeOf = (voters: readonly Candidate[], one: Candidate): boolean =>
+    voters.every((voter) => voter === one || voter.address !== one.address);
+  const eligible = wanted.filter((one) => present.includes(one) || isFreeOf(present, one));
+  // Votes are added all at once, since two voters would need each other.
+  const seats =
+    eligible.length >= wantedVoters ? wantedVoters : Math.min(wantedVoters, present.length);
+  const successors = eligible.slice(0, seats);
+  const voters = withAddressFreed(nextVoters(present, eligible, seats), wanted);
   const isPending = (one: Candidate): boolean =>
     !one.isFilled || (successors.includes(one) && one.role !== 'voter');
-  const standbys = wanted.filter((one) => !voters.includes(one) && isFree(one));
+  const standbys = wanted.filter((one) => !voters.includes(one) && isFreeOf(voters, one));
   const pending = wanted.filter(isPending);
-  const isCovered = !policy.isEphemeral && pending.length === 0 && hasMajority(voters, serves);
+  const isCovered = pending.length === 0 && hasMajority(voters, serves);
   return {
     voters: idsOf(voters),
     standbys: idsOf(isLastCopyLeaving(replicas) ? firstCopy(standbys) : standbys),
@@ -117,30 +113,6 @@ function seniorsAmong(staying: readonly Candidate[], voteDelayMs: number): Senio
   });
   const byReplica = new Map(counts);
   return (replica) => byReplica.get(replica) ?? 0;
-}
-
-/**
- * Returns how many of the wanted members should vote. New replicas take votes that are vacated,
- * but add none where their crash would then cost the majority.
- * @param held the number of voters now
- */
-function votesOf(
-  wanted: readonly Candidate[],
-  held: number,
-  { voters, isEphemeral, voteDelayMs }: Policy,
-  seniors: Seniors,
-): number {
-  const best = wanted.slice(0, voters);
-  const usual = Math.max(held, best.filter((one) => seniors(one) === 0).length);
-  // A third voter costs two nothing, unless it must keep its vote when it stops.
-  const limit = isEphemeral && usual % 2 === 0 ? usual + 1 : usual;
-  const isBeginning = best.every(({ readyMs }) => readyMs < voteDelayMs);
-  const votes = isBeginning ? best.length : Math.min(best.length, limit);
-  if (votes !== 2 || seniors(best[1]!) === 0) return votes;
-  // Two voters need each other, so a new replica is not added as the second. Two that exist stay
-  // where that pays: the survivor goes on without a loss, or a third one that is away may return.
-  const pays = isEphemeral ? held >= 2 : held > 2 && best[1]!.role === 'voter';
-  return pays ? 2 : 1;
 }
 
 function leaves({ state }: Candidate): boolean {
@@ -194,9 +166,11 @@ function wantedMembers(
   // A deploy keeps the standby that it finds, which is next to vote.
   const ready = staying.filter(({ isFilled, readyMs }) => isFilled && readyMs > 0);
   if (staying.some((one) => seniors(one) > 0)) fillTo(wantedVoters + 1, ready, seniors);
-  const newest = newestOf(staying);
+  // If all voters stop at once, these copies are a majority of the next ones.
+  const newCopies = Math.max(MIN_NEW_COPIES, Math.floor(wantedVoters / 2) + 1);
+  const newest = newestOf(staying, newCopies);
   const copies = wanted.filter((one) => newest.includes(one)).length;
-  fillTo(wanted.length + NEW_COPIES - copies, newest);
+  fillTo(wanted.length + newCopies - copies, newest);
   fillTo(wantedVoters + 1, staying);
   return [...new Set([...wanted, ...staying.filter(mustStay)])];
 }
@@ -224,50 +198,54 @@ function byPreference(
 }
 
 /**
- * Returns the new replicas of a deploy that may be in progress: the two youngest, and any replica
- * that was not ready yet when those two started. The deploy may stop all other replicas at once.
+ * Returns the new replicas of a deploy that may be in progress: the `count` youngest, and any
+ * replica that was not ready yet when those started. The deploy may stop all others at once.
  */
-function newestOf(replicas: readonly Candidate[]): Candidate[] {
+function newestOf(replicas: readonly Candidate[], count: number): Candidate[] {
   const recent = replicas
     .filter(({ state, readyMs }) => state === 'up' && readyMs < DEPLOY_MS)
     .toSorted((a, b) => a.uptimeMs - b.uptimeMs);
-  const sinceMs = recent.slice(0, NEW_COPIES).at(-1)?.uptimeMs ?? 0;
+  const sinceMs = recent.slice(0, count).at(-1)?.uptimeMs ?? 0;
   return recent.filter(({ readyMs }) => readyMs <= sinceMs);
 }
 
 /**
- * Returns the next voters. They change once all `successors` (the planned voters) have caught up,
- * or when a leaving voter cannot wait.
+ * Returns the next voters. Votes move once the first `seats` of the `eligible` replicas have caught
+ * up, or when a leaving voter cannot wait.
  */
 function nextVoters(
   present: readonly Candidate[],
-  wanted: readonly Candidate[],
-  successors: readonly Candidate[],
-  { voters: wantedVoters, isEphemeral }: Policy,
+  eligible: readonly Candidate[],
+  seats: number,
 ): readonly Candidate[] {
+  const successors = eligible.slice(0, seats);
   const isLate = present.some(({ state }) => state === 'late');
   // A voter that responds but cannot serve, as in quarantine, must not block the change.
   const isFit = ({ role, state, isFilled }: Candidate): boolean =>
     isFilled || (role === 'voter' && !(isLate && state === 'up'));
-  const next = (isLate ? wanted : successors).filter(isFit).slice(0, successors.length);
-  // A node with fixed peers may lead next, and could not add a voter again that only restarts.
-  if (present.some(mustStay) && next.length < present.length) return present;
-  if (next.length === successors.length || isLate) {
-    // Two voters outlast the loss of one of them, but not with a dead third one.
-    if (isEphemeral && next.length === 2 && next.every(serves)) return next;
-    // Dead voters stay while there are too few successors to replace them, since they may return.
-    for (const one of present.filter(({ state }) => state === 'dead')) {
-      if (next.length < wantedVoters && hasMajority([...next, one], serves)) next.push(one);
-    }
-    // So may one that stops, if its store persists. It stays where its vote costs the others
-    // nothing: with an even number of them.
-    const stopping = isEphemeral ? undefined : present.find(leaves);
-    const isVacant = next.length % 2 === 0 && next.length < Math.min(wantedVoters, present.length);
-    if (stopping && isVacant && hasMajority([...next, stopping], serves)) next.push(stopping);
-    if (hasMajority(next, serves)) return next;
-  }
-  const remaining = present.filter(({ state }) => state !== 'replaced');
-  return hasMajority(remaining, ({ isFilled }) => isFilled) ? remaining : present;
+  const fit = (isLate ? eligible : successors).filter(isFit).slice(0, seats);
+  if (fit.length < successors.length && !isLate) return present;
+  const former = present
+    .filter((one) => !fit.includes(one))
+    .toSorted((a, b) => RETURN_ORDER.indexOf(a.state) - RETURN_ORDER.indexOf(b.state));
+  const size = fit.length === seats ? seats : Math.min(seats, present.length);
+  const next = [...fit, ...former].slice(0, size);
+  return hasMajority(next, serves) ? next : present;
+}
+
+/**
+ * Leaves out a voter whose address a replica without a vote has taken, so that this successor can
+ * get the data. Only an odd number of voters can spare one, since its majority then stays as large.
+ */
+function withAddressFreed(
+  voters: readonly Candidate[],
+  wanted: readonly Candidate[],
+): readonly Candidate[] {
+  const needed = wanted.filter((one) => !voters.includes(one)).map(({ address }) => address);
+  const replaced = voters.find((one) => one.state === 'replaced' && needed.includes(one.address));
+  const others = voters.filter((one) => one !== replaced);
+  const canSpare = voters.length % 2 === 1 && hasMajority(others, ({ isFilled }) => isFilled);
+  return canSpare ? others : voters;
 }
 
 function serves({ state, isFilled }: Candidate): boolean {

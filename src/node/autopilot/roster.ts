@@ -53,6 +53,10 @@ export class Roster {
     });
   }
 
+  offerOf(id: NodeId): Offer | undefined {
+    return this.#offers.get(id)?.offer;
+  }
+
   isExcluded(id: string): boolean {
     return this.#excludedUntil.has(id as NodeId);
   }
@@ -130,7 +134,7 @@ export class Roster {
     raft: RaftStatus,
     id: NodeId,
     facts: MemberFacts,
-  ): Pick<Candidate, 'role' | 'state' | 'isFilled' | 'isConnected'> {
+  ): Pick<Candidate, 'role' | 'state' | 'isFilled'> {
     const member = raft.membership.members[id]!;
     const isReplicating = raft.progress[id]?.state === 'replicate' && hasStore(member);
     const holdsLog = id === raft.id || isReplicating;
@@ -139,7 +143,6 @@ export class Roster {
       role: facts.role,
       state: stateOf(facts, this.#limits),
       isFilled: facts.responds && holdsLog && reportsFilled && member.standsDown !== true,
-      isConnected: facts.isConnected && !facts.hasStoreFailed,
     };
   }
 

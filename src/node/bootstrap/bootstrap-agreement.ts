@@ -16,8 +16,7 @@ export interface BootstrapAgreement {
   /** The store id of every initial member. */
   readonly storeIds: ReadonlyMap<NodeId, string>;
   /**
-   * The index at which the log begins: 0, or beyond any index that earlier clusters from the same
-   * backup can reach.
+   * The index at which the log begins: 0, or beyond any index that earlier clusters can reach.
    */
   readonly index: LogIndex;
 }
@@ -80,7 +79,7 @@ export interface InitialMember {
 export function isUnanimous({ peers, agreed, met }: InitialMember): boolean {
   if (agreed === undefined || met.size < peers.size - 1) return false;
   const text = agreementText(agreed);
-  return [...met.values()].every(({ start }) => start?.agreement === text);
+  return [...met.values()].every(({ start }) => start.agreement === text);
 }
 
 /** Returns the newest agreement announced by a peer that this node can accept, if any. */
@@ -110,7 +109,7 @@ export function proposedAgreement(initialMember: InitialMember): BootstrapAgreem
   const alike = [...announced, ...(agreed === undefined ? [] : [agreed])].filter((one) => {
     return sameStores(one.storeIds, storeIds);
   });
-  const latest = Math.max(index, ...[...met.values()].map(({ start }) => start!.firstIndex));
+  const latest = Math.max(index, ...[...met.values()].map(({ start }) => start.firstIndex));
   const highest = Math.max(...alike.map((one) => one.index));
   return { round, storeIds, index: (alike.length === 0 ? latest : highest) as LogIndex };
 }
@@ -123,7 +122,7 @@ export function storesSeen({ id, storeId, met }: InitialMember): Map<NodeId, str
 }
 
 function agreementsOf({ met }: InitialMember): BootstrapAgreement[] {
-  const announced = [...met.values()].map(({ start }) => parseAgreement(start?.agreement ?? ''));
+  const announced = [...met.values()].map(({ start }) => parseAgreement(start.agreement));
   return announced.filter((one) => one !== undefined);
 }
 

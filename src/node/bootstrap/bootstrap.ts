@@ -1,5 +1,5 @@
 /** A node without data either bootstraps a cluster with its peers, or joins an existing one. */
-import { HoldfastError, messageOf } from '../../base/index.ts';
+import { HoldfastError, messageOf, supports } from '../../base/index.ts';
 import { initialMembership, bootstrapSnapshot, memberOf } from '../../raft/index.ts';
 import type { LogIndex, Member, NodeId, SnapshotMeta } from '../../raft/index.ts';
 import type { PeerIdentity } from '../../transport/index.ts';
@@ -14,8 +14,8 @@ import {
   storesSeen,
   type BootstrapAgreement,
 } from './bootstrap-agreement.ts';
-import { bootstrapTerms, newClusterId, shownDigest } from './shared-settings.ts';
-import { EMPTY_SEED_INDEX, bootstrapIndex, type Seed } from './seed.ts';
+import { bootstrapTerms, newClusterId, shownDigest, type Beginning } from './shared-settings.ts';
+import { EMPTY_SEED_INDEX, bootstrapIndex, indexClock, withSeedVersion } from './seed.ts';
 
 const DISAGREEMENT_MS = 1_000;
 /**
@@ -27,22 +27,22 @@ const ASK_AGAIN_MS = 3_000;
 
 /**
  * The bootstrap record: the first snapshot of a new cluster. It follows from the peer list, the
- * store ids and the seed, so it is the same on every initial member.
+ * store ids and the initial state, so it is the same on every initial member.
  */
 export function bootstrapRecord(
   clusterName: string,
   peers: ReadonlyMap<NodeId, string>,
   { storeIds, index }: Pick<BootstrapAgreement, 'storeIds' | 'index'>,
-  seed: Seed | undefined,
+  { seed, state }: Beginning,
 ): SnapshotMeta {
   const voters = [...peers.keys()].toSorted();
   const members = voters.map((id): [NodeId, Member] => {
     return [id, { address: peers.get(id)!, storeId: storeIds.get(id)! }];
   });
-  const clusterId = newClusterId(clusterName, storeIds, seed, index);
-  const membership = initialMembership(clusterId, Object.fromEntries(members));
-  const empty = bootstrapSnapshot(membership);
-  return seed === undefined ? empty : { ...empty, index, time: seed.time };
+  const clusterId = newClusterId(clusterName, storeIds, seed, index, state);
+  const initial = initialMembership(clusterId, Object.fromEntries(members));
+  const membership = withSeedVersion(initial, seed);
+  return { ...bootstrapSnapshot(membership), index, time: seed?.time ?? 0 };
 }
 
 export type BootstrapOutcome =
@@ -61,9 +61,8 @@ export type BootstrapOutcome =
   | { readonly type: 'join'; readonly from: PeerIdentity; readonly how: string }
   | { readonly type: 'refused'; readonly error: HoldfastError };
 
-export interface BootstrapNode {
+export interface BootstrapNode extends Beginning {
   readonly storeId: string;
-  readonly seed: Seed | undefined;
   /**
    * Whether the node may bootstrap a cluster. False if it was stopped while joining an existing
    * one.
@@ -105,7 +104,7 @@ export class Bootstrap {
     this.#options = options;
     this.#self = self;
     this.#agreed = self.agreed;
-    this.#terms = bootstrapTerms(options.peers, self.seed?.digest);
+    this.#terms = bootstrapTerms(options.peers, self);
     this.#settle = settle;
     this.#choice = new ClusterChoice(options, self.storeId, {
       choose: (peer) => this.#joinExisting(peer),
@@ -193,26 +192,32 @@ export class Bootstrap {
 
   #advance(mayPropose = this.#isFirst): void {
     const { id, peers } = this.#options;
-    const { storeId, mayBootstrap, seed } = this.#self;
+    const { storeId, mayBootstrap } = this.#self;
     if (this.#settled || this.#isAgreeing || !peers.has(id) || !mayBootstrap) return;
-    const index = bootstrapIndex(seed, this.#options.environment);
+    const index = this.#firstIndex();
     const initialMember = { id, storeId, peers, agreed: this.#agreed, met: this.#met, index };
     if (isUnanimous(initialMember)) {
       this.#bootstrap(this.#agreed!);
       return;
     }
-    // Release 0.1.0 has no agreements: it bootstraps once all its peers have connected.
-    const cannotAgree = [...this.#met.values()].some(({ start }) => start === undefined);
-    if (peers.size === 1 || cannotAgree) {
-      const agreed = cannotAgree ? (seed?.index ?? (0 as LogIndex)) : index;
-      if (this.missing().length === 0)
-        this.#bootstrap({ storeIds: storesSeen(initialMember), index: agreed });
+    if (peers.size === 1) {
+      this.#bootstrap({ storeIds: storesSeen(initialMember), index });
       return;
     }
     const proposed = proposedAgreement(initialMember);
     const next = offeredAgreement(initialMember) ?? (mayPropose ? proposed : undefined);
     if (next !== undefined) void this.#agree(next);
     else if (proposed !== undefined) this.#proposeLater();
+  }
+
+  /** Tokens are revisions, which begin at this index. So they exceed those of a lost cluster. */
+  #firstIndex(): LogIndex {
+    const { environment, beginsAtDate = false } = this.#options;
+    const { seed } = this.#self;
+    const peers = [...this.#met.values()];
+    const isKnown = peers.every(({ release }) => supports(release.newestLevel, 'datedBootstrap'));
+    if (seed !== undefined || !beginsAtDate || !isKnown) return bootstrapIndex(seed, environment);
+    return indexClock(environment.date?.() ?? 0) as LogIndex;
   }
 
   /**
@@ -255,7 +260,7 @@ export class Bootstrap {
   #bootstrap(agreed: Pick<BootstrapAgreement, 'storeIds' | 'index'>): void {
     const { clusterName, peers } = this.#options;
     const { seed } = this.#self;
-    const record = bootstrapRecord(clusterName, peers, agreed, seed);
+    const record = bootstrapRecord(clusterName, peers, agreed, this.#self);
     const beginning =
       seed === undefined || seed.index === EMPTY_SEED_INDEX
         ? ''
@@ -271,21 +276,19 @@ export class Bootstrap {
   #joinExisting(peer: PeerIdentity): void {
     const record = peer.founding;
     const { seed, storeId } = this.#self;
-    // Adopt the peer's bootstrap record only if both begin from a seed (a restored initial state),
-    // or neither does. Otherwise this node joins, and gets the state from the leader.
-    if (record === undefined || record.index > 0 !== (seed !== undefined)) {
-      this.#end({ type: 'join', from: peer, how: `joining the cluster of ${peer.id}` });
-      return;
-    }
-    const self = memberOf(record.membership, this.#options.id);
-    const how =
-      self?.storeId === storeId
-        ? `received the bootstrap record from ${peer.id}: the cluster is formed, with this node`
-        : self === undefined
-          ? `joining the cluster of ${peer.id}`
-          : `this node has lost its earlier store (${self.storeId}): rejoining. It resyncs from ` +
-            'the leader by itself';
-    this.#end({ type: 'record', record, how, from: peer });
+    const self = record && memberOf(record.membership, this.#options.id);
+    const isInitial = self?.storeId === storeId;
+    const how = isInitial
+      ? `received the bootstrap record from ${peer.id}: the cluster is formed, with this node`
+      : self === undefined
+        ? `joining the cluster of ${peer.id}`
+        : `this node has lost its earlier store (${self.storeId}): rejoining. It resyncs from ` +
+          'the leader by itself';
+    // A record beyond index 0 has a state. A node that cannot build it gets it from the leader.
+    const hasState = record !== undefined && record.index > 0;
+    const adopts = seed === undefined ? isInitial || !hasState : hasState;
+    if (record !== undefined && adopts) this.#end({ type: 'record', record, how, from: peer });
+    else this.#end({ type: 'join', from: peer, how });
   }
 
   #end(outcome: BootstrapOutcome): void {

@@ -65,7 +65,7 @@ export class ClusterChoice {
    * started without its list. This node then waits until it is added.
    */
   #warnIfUnknownTo({ id: peer, clusterId, start }: PeerIdentity): void {
-    if (start === undefined || start.listenerStoreId !== undefined) return;
+    if (start.listenerStoreId !== undefined) return;
     const { id, address, environment } = this.#options;
     const text = `${peer} belongs to the cluster ${clusterId}, which does not list ${id}`;
     const remedy = `add it there as ${id}=${address}, or correct the peer lists`;
@@ -73,7 +73,7 @@ export class ClusterChoice {
   }
 
   #isAwaitedBy({ start }: PeerIdentity): boolean {
-    const known = start?.listenerStoreId;
+    const known = start.listenerStoreId;
     return known === '' || known === this.#storeId;
   }
 }

@@ -1,6 +1,7 @@
 /** Stores a cluster's initial state on a node that bootstraps it or adopts its bootstrap record. */
 import { contentOf, type RecoveredLog } from '../../log-store/index.ts';
-import { NO_TERM, type LogIndex, type SnapshotMeta, type Term } from '../../raft/index.ts';
+import { FIRST_MACHINE_VERSION, NO_TERM } from '../../raft/index.ts';
+import type { LogIndex, SnapshotMeta, Term } from '../../raft/index.ts';
 import type { Environment, NodeOptions } from '../runtime/contract.ts';
 import { nextIteration } from '../runtime/runtime.ts';
 import type { Seed } from './seed.ts';
@@ -9,16 +10,14 @@ import type { Seed } from './seed.ts';
 const MS_PER_ITERATION = 5;
 
 /**
- * The first term of a cluster that begins with a seed (an initial state) is its first log index
- * divided by this. That index grows with the date, so first terms grow far faster than elections
- * raise the term of an earlier cluster.
+ * The first term of a cluster is its first log index divided by this. That index grows with the
+ * date, so first terms grow far faster than elections raise the term of an earlier cluster.
  */
 const INDEXES_PER_TERM = 1_000;
 
 /**
- * Stores the first term of a cluster that begins with a seed (an initial state). Terms also serve
- * as fencing tokens, so it must be above the terms of earlier clusters: it is proportional to the
- * first log index, which grows with the date.
+ * Stores the first term of a cluster that begins beyond index 0. Terms also serve as fencing
+ * tokens, so it must be above the terms of earlier clusters.
  */
 export async function withFirstTerm(
   store: NodeOptions['store'],
@@ -34,7 +33,7 @@ export async function withFirstTerm(
 }
 
 /**
- * Saves the bootstrap record as the first snapshot, with the seed's state if there is a seed.
+ * Saves the bootstrap record as the first snapshot, with the seed's state, or an empty one.
  * Returns what the store holds afterwards.
  */
 export async function initializeCluster(
@@ -43,22 +42,25 @@ export async function initializeCluster(
   seed: Seed | undefined,
   record: SnapshotMeta,
 ): Promise<RecoveredLog> {
-  if (seed === undefined) {
+  const { index } = record;
+  if (seed === undefined && index === 0) {
     await store.saveSnapshot(record, noChunks());
     return { ...recovered, snapshot: record };
   }
-  const chunks = pacedChunks(contentOf((await store.openSnapshot())!), environment);
-  const { index } = record;
-  const state = index > seed.index ? await stateMachine.beginAt?.(index, chunks) : undefined;
+  const context = { index, version: FIRST_MACHINE_VERSION };
+  const first = seed ? contentOf((await store.openSnapshot())!) : stateMachine.snapshot(context);
+  const chunks = pacedChunks(first, environment);
+  const isRaised = index > (seed?.index ?? 0);
+  const state = isRaised ? await stateMachine.beginAt?.(index, chunks) : undefined;
   await store.saveSnapshot(record, state === undefined ? chunks : pacedChunks(state, environment));
   // The log continues after the snapshot's index, whatever the seed's index was.
-  if (index > seed.index) await store.write({ compactThrough: index });
+  if (isRaised) await store.write({ compactThrough: index });
   const firstIndex = (index + 1) as LogIndex;
   return { ...recovered, snapshot: record, firstIndex, lastIndex: index };
 }
 
 async function* noChunks(): AsyncGenerator<Uint8Array> {
-  // Without a seed, the first snapshot has only metadata.
+  // A snapshot at index 0 has only metadata.
 }
 
 /** Yields to the event loop while the chunks are produced, and drops empty ones. */

@@ -4,7 +4,7 @@
  * is bootstrapped, the snapshot's membership only describes what the seed is for. The bootstrap
  * stores the same bytes again under the real membership.
  */
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, levelFor } from '../../base/index.ts';
 import {
   fillStore,
   FORMER_RESTORE_MARK,
@@ -12,7 +12,9 @@ import {
   type RecoveredLog,
 } from '../../log-store/index.ts';
 import type { Environment } from '../runtime/contract.ts';
+import { seedMetadata, type Protection } from '../runtime/protection.ts';
 import { initialMembership, bootstrapSnapshot, NO_TERM } from '../../raft/index.ts';
+import { FIRST_MACHINE_VERSION } from '../../raft/index.ts';
 import type { LogIndex, Member, Membership, NodeId } from '../../raft/index.ts';
 
 /** The marker that a seed stores in place of a cluster id. No real id looks like it. */
@@ -24,7 +26,7 @@ const SEED_MARK = 'seed of ';
 const ORIGIN = /^([0-9a-f]{64}(?:\.[0-9a-f]+)*)(?:\+(\d+))?$/;
 
 /**
- * The epoch of `indexClock`, which derives a restored cluster's first log index from the date. That
+ * The epoch of `indexClock`, which derives a new cluster's first log index from the date. That
  * index has at most 14 digits until 2057.
  */
 const INDEX_EPOCH_MS = Date.UTC(2026, 0, 1);
@@ -52,13 +54,23 @@ export interface Seed {
    * The offset added to the date-based first log index of the new cluster; see `bootstrapIndex`.
    */
   readonly lead?: number | undefined;
+  /** The version of the state machine that has written the state; the first by default. */
+  readonly machineVersion?: number | undefined;
 }
 
-function seedMembership(mark: string, { id, peers }: Seed, storeId: string): Membership {
+/** Makes the seed's version of the state machine active from the start, as its state requires. */
+export function withSeedVersion(membership: Membership, seed: Seed | undefined): Membership {
+  const { machineVersion = FIRST_MACHINE_VERSION } = seed ?? {};
+  if (machineVersion === FIRST_MACHINE_VERSION) return membership;
+  return { ...membership, level: levelFor('machineVersions'), machineVersion };
+}
+
+function seedMembership(mark: string, seed: Seed, storeId: string): Membership {
+  const { id, peers } = seed;
   const members = [...peers].map(([peer, address]): [NodeId, Member] => {
     return [peer, { address, storeId: peer === id ? storeId : '' }];
   });
-  return initialMembership(mark, Object.fromEntries(members));
+  return withSeedVersion(initialMembership(mark, Object.fromEntries(members)), seed);
 }
 
 export interface SeedOptions {
@@ -66,6 +78,8 @@ export interface SeedOptions {
   readonly newStoreId: string;
   /** `restore` by default. A replica repeats an interrupted `bootstrap` by itself. */
   readonly operation?: 'restore' | 'bootstrap';
+  /** That of the store which this one replaces. */
+  readonly protection?: Protection | undefined;
 }
 
 /**
@@ -77,7 +91,7 @@ export async function writeSeed(
   store: LogStore,
   seed: Seed,
   chunks: AsyncIterable<Uint8Array>,
-  { newStoreId, operation = 'restore' }: SeedOptions,
+  { newStoreId, operation = 'restore', protection }: SeedOptions,
 ): Promise<void> {
   const lead = seed.lead === undefined ? '' : `+${seed.lead}`;
   const origin = [seed.digest, ...seed.ancestors].join('.') + lead;
@@ -86,7 +100,7 @@ export async function writeSeed(
   const isFilled = await fillStore(store, {
     operation,
     storeId: newStoreId,
-    metadata: { term: NO_TERM, votedFor: undefined },
+    metadata: seedMetadata(protection),
     content: (storeId) => {
       const record = bootstrapSnapshot(seedMembership(mark, seed, storeId));
       return { snapshot: { ...record, index, time }, chunks };
@@ -107,7 +121,7 @@ export function isSeed({ clusterId }: Membership): boolean {
 export function findSeed(recovered: RecoveredLog): Seed | undefined {
   const { snapshot, storeId } = recovered;
   if (snapshot === undefined || snapshot.term !== NO_TERM) return undefined;
-  const { clusterId, members } = snapshot.membership;
+  const { clusterId, members, machineVersion } = snapshot.membership;
   if (!clusterId.startsWith(SEED_MARK)) return undefined;
   const [origin = '', ...name] = clusterId.slice(SEED_MARK.length).split(' ');
   const ids = Object.keys(members) as NodeId[];
@@ -124,7 +138,11 @@ export function findSeed(recovered: RecoveredLog): Seed | undefined {
   const { index, time } = snapshot;
   const [digest = '', ...ancestors] = lineage.split('.');
   const seed = { digest, ancestors, clusterName: name.join(' '), id, peers, index, time };
-  return lead === undefined ? seed : { ...seed, lead: Number(lead) };
+  return {
+    ...seed,
+    ...(lead !== undefined && { lead: Number(lead) }),
+    ...(machineVersion !== undefined && { machineVersion }),
+  };
 }
 
 /**
@@ -203,6 +221,6 @@ export function leadOf(highest: number, savedAt: number, isLong = false): number
   return hasRoom && !isOvertaken ? Math.max(0, highest - indexClock(savedAt)) : undefined;
 }
 
-function indexClock(date: number): number {
+export function indexClock(date: number): number {
   return Math.max(0, Math.floor((date - INDEX_EPOCH_MS) * INDEXES_PER_MS));
 }

@@ -9,11 +9,19 @@ const CLUSTER_HASH_CHARS = 32;
 /** Characters of a seed's digest in messages and in the id of a cluster bootstrapped from it. */
 const SHOWN_DIGEST_CHARS = 16;
 const SEEDED = ' seeded with ';
+const HOLDING = ' holding ';
 
 const ABSENT = 'nothing';
 /** The most differences that one message shows. It is bounded, since a peer may send any text. */
 const MAX_DIFFERENCES = 8;
 const MAX_SHOWN_CHARS = 200;
+
+/** The state with which a node would begin a cluster. It has at most one of the two. */
+export interface Beginning {
+  readonly seed: Seed | undefined;
+  /** The digest of the state that the user's machine has already. */
+  readonly state: string | undefined;
+}
 
 /** Serializes the initial members. Equal lists give equal texts. */
 export function bootstrapText(peers: ReadonlyMap<NodeId, string>): string {
@@ -24,15 +32,16 @@ export function bootstrapText(peers: ReadonlyMap<NodeId, string>): string {
 }
 
 /**
- * Serializes the settings that initial members must share: the peer list, and the seed's digest if
- * the cluster begins with a seed.
+ * Serializes the settings that initial members must share: the peer list, and the digest of the
+ * seed, or else of the state that the machine has already.
  */
 export function bootstrapTerms(
   peers: ReadonlyMap<NodeId, string>,
-  seedDigest: string | undefined,
+  { seed, state }: Beginning,
 ): string {
   const list = bootstrapText(peers);
-  return seedDigest === undefined ? list : `${list}${SEEDED}${seedDigest}`;
+  if (seed !== undefined) return `${list}${SEEDED}${seed.digest}`;
+  return state === undefined ? list : `${list}${HOLDING}${state}`;
 }
 
 /** Explains why two nodes with different bootstrap settings cannot form a cluster. */
@@ -40,12 +49,19 @@ export function describeDifference(
   here: { readonly id: NodeId; readonly terms: string },
   there: { readonly id: NodeId; readonly terms: string },
 ): string {
-  const [peersHere = '', seedHere] = here.terms.split(SEEDED);
-  const [peersThere = '', seedThere] = there.terms.split(SEEDED);
+  const [peersHere = '', seedHere] = here.terms.split(HOLDING)[0]!.split(SEEDED);
+  const [peersThere = '', seedThere] = there.terms.split(HOLDING)[0]!.split(SEEDED);
   if (peersHere !== peersThere) {
     return (
       `${here.id} was started with the peers ${peersHere}, ${there.id} with ${peersThere}: ` +
       'start all initial members with the same list'
+    );
+  }
+  if (seedHere === seedThere) {
+    return (
+      `the state machines of ${here.id} and ${there.id} begin with different snapshots, so they ` +
+      'would diverge: give all initial members an empty database, or copies of one. If they have ' +
+      'that, let `snapshot` yield the same bytes for the same state'
     );
   }
   return (
@@ -68,17 +84,20 @@ export function shownDigest(digest: string): string {
  * restored cluster, the seed's digest and the clusters that it descends from; and a hash of the
  * initial members' ids. The parts after the first can be checked even when the cluster's first
  * snapshot is gone.
+ * @param stateDigest that of the machines' initial state, which the first hash then covers too
  */
 export function newClusterId(
   clusterName: string,
   storeIds: ReadonlyMap<NodeId, string>,
   seed: Pick<Seed, 'digest' | 'ancestors'> | undefined,
   bootstrappedAt: number,
+  stateDigest?: string,
 ): string {
   const ids = [...storeIds.keys()].toSorted();
   const identities = ids.map((id) => `${id}=${storeIds.get(id)!}`);
   const digests = seed === undefined ? [] : [seed.digest];
-  const whole = hash([clusterName, ...identities, ...digests], CLUSTER_HASH_CHARS);
+  const states = stateDigest === undefined ? [] : [stateDigest];
+  const whole = hash([clusterName, ...identities, ...digests, ...states], CLUSTER_HASH_CHARS);
   const ancestors = seed?.ancestors ?? [];
   const lineage = ancestors.length === 0 ? [] : [formatLineage({ bootstrappedAt, ancestors })];
   return [whole, ...digests.map(shownDigest), ...lineage, idsHash(ids)].join('-');

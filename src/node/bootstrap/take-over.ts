@@ -1,7 +1,7 @@
 /** Rewrites the store of a stopped node that has lost its majority, so that it can lead alone. */
-import { ancestorsOfRestored, RECOVERED_SEED, withRecovery } from '../../base/index.ts';
-import type { LogStore, RecoveredLog } from '../../log-store/index.ts';
-import { encodeMembership, initialMembership, makeEntry } from '../../raft/index.ts';
+import { ancestorsOfRestored, lineageOf, RECOVERED_SEED, withRecovery } from '../../base/index.ts';
+import type { LogStore } from '../../log-store/index.ts';
+import { initialMembership } from '../../raft/index.ts';
 import type { LogIndex, Member, Membership, NodeId, Term } from '../../raft/index.ts';
 import { recoveryNote } from '../../system/index.ts';
 import type { Environment } from '../runtime/contract.ts';
@@ -15,24 +15,6 @@ import { newClusterId } from './shared-settings.ts';
  */
 export const LOST_WRITES = 10_000_000;
 
-/**
- * Appends a membership whose only voter is this node. The cluster goes on with its id, sessions and
- * locks, so the log must hold every committed entry, and no other node may do the same.
- * @param store open, and as `recovered` describes it
- */
-export async function becomeSoleVoter(
-  store: LogStore,
-  recovered: RecoveredLog,
-  { id, membership, leastTerm = 0 }: { id: NodeId; membership: Membership; leastTerm?: number },
-  environment: Environment,
-): Promise<void> {
-  const term = termAfter(Math.max(recovered.metadata.term, leastTerm), environment);
-  const data = encodeMembership(alone(membership, id, membership.members[id]!));
-  const index = (recovered.lastIndex + 1) as LogIndex;
-  const entries = [makeEntry(index, term, recovered.lastTime, 'membership', data)];
-  await store.write({ metadata: { term, votedFor: undefined }, entries });
-}
-
 /** What a replica has of the cluster that it replaces. */
 export interface Survivor {
   readonly id: NodeId;
@@ -44,16 +26,11 @@ export interface Survivor {
   /** The state at the end of the log. */
   readonly machine: StateMachine & {
     /** Keeps locks and jobs from new holders for `holdMs`. Returns where the state had ended. */
-    beginHold(
-      goneMs: number,
-      date: number,
-    ): Readonly<Record<'revision' | 'time' | 'date' | 'holdMs', number>>;
+    beginHold(date: number): Readonly<Record<'revision' | 'time' | 'date' | 'holdMs', number>>;
     /** Returns what `beginAt` would for this state. The machine is useless afterwards. */
     intoSeed(index: number): AsyncIterable<Uint8Array>;
   };
   readonly lastIndex: number;
-  /** How long the cluster is known to have granted nothing, and renewed no session. */
-  readonly goneMs?: number;
 }
 
 /**
@@ -68,9 +45,9 @@ export async function beginSuccessor(
   environment: Environment,
 ): Promise<void> {
   const date = environment.date?.() ?? 0;
-  const { revision, time, date: keptDate, holdMs } = machine.beginHold(old.goneMs ?? 0, date);
+  const { revision, time, date: keptDate, holdMs } = machine.beginHold(date);
   const recovery = { date, keptRevision: revision, keptDate };
-  const highest = Math.max(revision, old.lastIndex);
+  const highest = Math.max(revision, old.lastIndex, lineageOf(old.clusterId).bootstrappedAt);
   const index = Math.max(Math.floor(date * 1_000), highest + LOST_WRITES) as LogIndex;
   const term = termAfter(store.getMetadata().term, environment);
   const seed = { digest: RECOVERED_SEED, ancestors: ancestorsOfRestored(old.clusterId) };

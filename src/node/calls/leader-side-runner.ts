@@ -1,7 +1,7 @@
 /**
  * Runs the state machine's `LeaderSide` while this node leads, and passes clients' queries to it.
  */
-import { isBytes } from '../../base/index.ts';
+import { isBytes, type HoldfastError } from '../../base/index.ts';
 import { levelOf } from '../../raft/index.ts';
 import type { Entry, Raft, Role, Term } from '../../raft/index.ts';
 import type { LeaderService } from './leader-queue.ts';
@@ -42,6 +42,10 @@ export interface LeaderSideRunnerOptions {
   /** Whether the state can be read: no restore is running, and no command is partly applied. */
   readonly isReadable: () => boolean;
   readonly queued: () => readonly Entry[];
+  /** See `Autopilot.rejection`. */
+  readonly rejection: () => HoldfastError | undefined;
+  /** Whether the log's seal is closed. */
+  readonly isSealed: () => boolean;
 }
 
 export class LeaderSideRunner implements LeaderService {
@@ -186,10 +190,11 @@ export class LeaderSideRunner implements LeaderService {
 
   /** Returns the commands that the leader side accepts, and fails the others. */
   admit(waiters: Waiter[]): Waiter[] {
-    const { side } = this.#options;
+    const { side, rejection } = this.#options;
     if (side?.reject === undefined) return waiters;
+    const ofAll = rejection();
     return waiters.filter((waiter) => {
-      const error = side.reject!(waiter.command);
+      const error = ofAll ?? side.reject!(waiter.command);
       if (error !== undefined) settleWaiter(waiter, { type: 'error', error });
       return error === undefined;
     });
@@ -220,7 +225,7 @@ export class LeaderSideRunner implements LeaderService {
 
   #serve(side: LeaderSide, waiters: readonly Waiter[]): void {
     // Only the registry has a seal, so it is no part of the public interface.
-    if ('isSealed' in side && side.isSealed === true)
+    if (('isSealed' in side && side.isSealed === true) || this.#options.isSealed())
       return settleAll(waiters, failure('stopped', 'all replicas are stopping'));
     if (this.servesQueries) {
       const time = this.#options.stamp();

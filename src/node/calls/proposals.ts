@@ -7,6 +7,7 @@ import { commandsAppended } from '../runtime/command-events.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { settleMeasured, failure, unknownOutcome } from '../runtime/waiter.ts';
 import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
+import { Backlog, unitsOf } from './backlog.ts';
 
 /** From this size on, the caller's copy of a command is replaced by the log's, to save memory. */
 const LONG_COMMAND_BYTES = KIB;
@@ -32,6 +33,7 @@ interface Run {
  * - The caller's deadline passes first: the outcome is unknown.
  */
 export class Proposals {
+  readonly backlog: Backlog;
   readonly #runtime: Runtime;
   readonly #raft: Raft;
   readonly #stamp: () => number;
@@ -56,6 +58,7 @@ export class Proposals {
     this.#stamp = stamp;
     this.#unavailable = unavailable;
     this.#clock = runtime.clock;
+    this.backlog = new Backlog(runtime, raft);
   }
 
   /** The number of commands that await a result. */
@@ -109,11 +112,15 @@ export class Proposals {
     const takenAt = this.#clock.ticks;
     this.#count += waiters.length;
     let batched = 0;
+    let bytes = 0;
     for (const { command, deadline } of waiters) {
       batched += (this.#runtime.countJoined?.(command) ?? 1) - 1;
-      this.#bytes += command.length;
+      bytes += command.length;
       if (deadline < this.#earliestDeadline) this.#earliestDeadline = deadline;
     }
+    this.#bytes += bytes;
+    const { length } = waiters;
+    this.backlog.appended(firstIndex + length - 1, unitsOf(length + batched, bytes));
     const run = { firstIndex, term, waiters, takenAt, batched, resolved: 0 };
     this.#runs.push(run);
     this.#unwritten.push(run);

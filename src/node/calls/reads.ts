@@ -1,5 +1,5 @@
 /** Waits until the local state is fresh enough for each read. */
-import type { Consistency, ErrorCode, HoldfastError } from '../../base/index.ts';
+import { HoldfastError, type Consistency, type ErrorCode } from '../../base/index.ts';
 import type { LogIndex, Raft, ReadResult } from '../../raft/index.ts';
 import type { CallTiming } from '../runtime/call-timing.ts';
 import { firstIdOfIncarnation } from './forward-codec.ts';
@@ -27,14 +27,18 @@ export type ReadDone = (error: HoldfastError | undefined) => void;
 /**
  * A read's consistency, or `leadership` for a query to the `LeaderSide`, which only needs
  * leadership confirmed. Unlike other reads, such queries are served while a command is partly
- * applied, since sessions must be renewed meanwhile. A `backup` is a local read that may include
- * overdue keys.
+ * applied, since sessions must be renewed meanwhile. For `asIs` see `ReadOptions.isAsIs`.
  */
-type ReadKind = Consistency | 'leadership' | 'backup';
+type ReadKind = Consistency | 'leadership' | 'asIs';
 
 /** See `Downtime.hasOverdue`. */
 interface Expiry {
   readonly hasOverdue: boolean;
+}
+
+/** See `ReplayTarget.isReached`. */
+interface Replay {
+  readonly isReached: boolean;
 }
 
 interface Reader {
@@ -69,6 +73,7 @@ export class Reads {
   readonly #raft: ReadingCore;
   readonly #unavailable: UnavailableResult;
   readonly #expiry: Expiry | undefined;
+  readonly #replay: Replay;
   readonly #clock: CallTiming;
   #queue: Reader[] = [];
   #barriers: Barrier[] = [];
@@ -92,7 +97,9 @@ export class Reads {
     raft: ReadingCore,
     unavailable: UnavailableResult,
     expiry?: Expiry,
+    replay: Replay = { isReached: true },
   ) {
+    this.#replay = replay;
     this.#expiry = expiry;
     this.#runtime = runtime;
     this.#raft = raft;
@@ -154,6 +161,7 @@ export class Reads {
 
   /**
    * Serves `local` reads, and `lease` reads while the lease holds; the others stay in the queue.
+   * So do `local` reads while the state may be older than before a restart.
    */
   #serveCheap(now: number, applied: LogIndex | undefined): void {
     if (this.#queue.every(({ kind }) => kind === 'linearizable' || kind === 'leadership')) return;
@@ -166,9 +174,10 @@ export class Reads {
     const rest: Reader[] = [];
     const leasing: Reader[] = [];
     const local: Reader[] = [];
+    const servesLocal = applied !== undefined && this.#replay.isReached;
     for (const reader of this.#queue) {
-      if (reader.kind === 'local' && applied !== undefined) local.push(reader);
-      else if (reader.kind === 'backup' && applied !== undefined) this.#confirm(applied, [reader]);
+      if (reader.kind === 'local' && servesLocal) local.push(reader);
+      else if (reader.kind === 'asIs' && applied !== undefined) this.#confirm(applied, [reader]);
       else if (reader.kind === 'lease' && leased !== undefined) leasing.push(reader);
       else rest.push(reader);
     }
@@ -220,7 +229,7 @@ export class Reads {
     if (this.#barriers.length === 0) return;
     let ready = this.#barriers.filter((one) => one.index !== undefined && one.index <= index);
     if (this.#expiry?.hasOverdue === true)
-      ready = ready.filter(({ readers }) => readers.every(({ kind }) => kind === 'backup'));
+      ready = ready.filter(({ readers }) => readers.every(({ kind }) => kind === 'asIs'));
     if (ready.length === 0) return;
     this.#barriers = this.#barriers.filter((one) => !ready.includes(one));
     const slow = this.#serveEach(ready, (readers) => this.#serveQuick(readers));
@@ -318,7 +327,9 @@ export class Reads {
     const unavailable = this.#unavailable('not-applied');
     for (const [i, reader] of late.entries()) {
       if (i === unasked && askedFirst !== undefined) this.#clock.passed(askedFirst, undefined);
-      this.#end(reader, errorOf(unavailable));
+      const error = errorOf(unavailable);
+      const awaitsReplay = reader.kind === 'local' && !this.#replay.isReached;
+      this.#end(reader, error && awaitsReplay ? notReplayed(error) : error);
     }
     this.#measure(late);
     this.#clock.reset();
@@ -355,6 +366,12 @@ export class Reads {
     this.#count -= 1;
     reader.done(error);
   }
+}
+
+function notReplayed({ code, message, fields }: HoldfastError): HoldfastError {
+  const rule =
+    'after its start, a node serves local reads only once a leader has confirmed its log';
+  return new HoldfastError(code, `${message}; ${rule}`, { fields });
 }
 
 function errorOf(result: ReturnType<UnavailableResult>): HoldfastError | undefined {

@@ -1,6 +1,6 @@
 /** Finds the state entries in which replicas differ. */
 import { createHash } from 'node:crypto';
-import { messageOf, supports } from '../../base/index.ts';
+import { messageOf } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import type { StateDetail } from '../../transport/index.ts';
 import type { Peers } from '../members/peers.ts';
@@ -43,15 +43,8 @@ export class DifferenceSearch {
     this.#queries = queries;
   }
 
-  /**
-   * Compares the entries of these members. Returns undefined while a member runs a release that
-   * cannot respond. Rejects if the cluster is unavailable.
-   */
-  async compare(
-    members: readonly NodeId[],
-    search: Search,
-  ): Promise<StateVerification | undefined> {
-    if (this.#olderMember() !== undefined) return undefined;
+  /** Compares the entries of these members. Rejects if the cluster is unavailable. */
+  async compare(members: readonly NodeId[], search: Search): Promise<StateVerification> {
     const isHere = (id: NodeId): boolean =>
       id === this.#runtime.id || this.#peers.connected(id) !== undefined;
     const sums = await this.#sums(members.filter(isHere), search);
@@ -70,8 +63,6 @@ export class DifferenceSearch {
    * @param members the members whose states differ, or some of them
    */
   async run(members: readonly NodeId[], search: Search): Promise<Differences> {
-    const older = this.#olderMember();
-    if (older !== undefined) return { differences: [], note: older };
     const named = async (): Promise<Differences> =>
       this.#named(await this.#sums(members, search), search);
     return this.#orNote(named());
@@ -110,19 +101,6 @@ export class DifferenceSearch {
       hasMore: hasMore || named.hasMore,
       ...(note !== '' && { note }),
     };
-  }
-
-  /**
-   * Returns a message naming a member that is too old for entry queries, if any. Its release would
-   * mistake each query for a request to hash its whole state.
-   */
-  #olderMember(): string | undefined {
-    for (const { id, release } of this.#peers.all()) {
-      if (release !== undefined && supports(release.newestLevel, 'entryQueries')) continue;
-      const text = 'which cannot list the entries that differ: upgrade it first';
-      return `${id} runs release ${release?.release ?? '0.1.0'}, ${text}`;
-    }
-    return undefined;
   }
 
   /**

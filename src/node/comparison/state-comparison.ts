@@ -15,7 +15,7 @@ import type { ComparedMember, StateVerification } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 import type { UnavailableResult } from '../runtime/waiter.ts';
-import { takeSnapshot } from '../snapshots/snapshot-stream.ts';
+import { takeSnapshot, type StreamHooks } from '../snapshots/snapshot-stream.ts';
 import { differencesText } from './differences.ts';
 import { DifferenceSearch, type Differences, type Search } from './difference-search.ts';
 import { EntryQueries } from './entry-queries.ts';
@@ -48,7 +48,7 @@ interface Comparison {
   readonly cancelTimers: () => void;
 }
 
-interface ComparisonOptions {
+interface ComparisonOptions extends Pick<StreamHooks, 'onBegin'> {
   readonly send: (message: StateHash | StateDetail) => void;
   /** Returns the reason why the cluster has not served a call in time. */
   readonly unavailable: UnavailableResult;
@@ -84,8 +84,7 @@ export class StateComparisons {
 
   /**
    * Resolves once all members have sent their hashes, or after the timeout. Rejects if no member
-   * has sent one by then, since equal and different states would look the same. Throws
-   * `wrong-version` when a connected member runs release 0.1.0, which knows no marks.
+   * has sent one by then, since equal and different states would look the same.
    */
   async compare(request: CompareRequest): Promise<StateVerification> {
     const { environment } = this.#runtime;
@@ -99,13 +98,13 @@ export class StateComparisons {
   }
 
   async #compareEntries(search: Search): Promise<StateVerification> {
-    const hasEntries = this.#stateMachine.entriesToCompare !== undefined;
-    const compared = hasEntries && (await this.#search.compare(this.#members(), search));
-    return compared || { index: 0, diverged: false, members: [] };
+    if (this.#stateMachine.entriesToCompare === undefined) {
+      return { index: 0, diverged: false, members: [] };
+    }
+    return await this.#search.compare(this.#members(), search);
   }
 
   async #compareAll(request: CompareRequest & Search): Promise<StateVerification> {
-    this.#checkReleases();
     const mark = this.#runtime.environment.newId();
     let search: Promise<Differences> | undefined;
     const found = await new Promise<StateVerification>((resolve, reject) => {
@@ -121,19 +120,6 @@ export class StateComparisons {
     });
     if (!found.diverged) return found;
     return { ...found, ...(await search) };
-  }
-
-  #checkReleases(): void {
-    const older = this.#members().find((id) => this.#isFirstRelease(id));
-    if (older === undefined) return;
-    const text = `${older} runs release 0.1.0, which cannot compare states: upgrade it first`;
-    throw new HoldfastError('wrong-version', text);
-  }
-
-  /** Whether a peer runs release 0.1.0, which closes the connection on any unknown message. */
-  #isFirstRelease(id: NodeId): boolean {
-    const peer = this.#peers.connected(id);
-    return peer !== undefined && peer.start === undefined;
   }
 
   #begin(
@@ -232,7 +218,7 @@ export class StateComparisons {
     this.#runtime.post(() => {
       for (const to of this.#members()) {
         if (to === id) this.received({ ...message, to, hash, problem });
-        else if (!this.#isFirstRelease(to)) this.#options.send({ ...message, to, hash, problem });
+        else this.#options.send({ ...message, to, hash, problem });
       }
     });
   }
@@ -244,9 +230,10 @@ export class StateComparisons {
     const version = machineVersionOf(this.#raft.membershipAt(index));
     const isStopped = (): boolean => this.#stopped;
     const { environment } = this.#runtime;
-    const stream = takeSnapshot(this.#stateMachine, { version }, environment, {
+    const stream = takeSnapshot(this.#stateMachine, { index, version }, environment, {
       isStopped,
       mayKeep: false,
+      onBegin: this.#options.onBegin,
     });
     this.#hashing += 1;
     try {

@@ -21,6 +21,7 @@ import type {
 } from '../../raft/index.ts';
 import { settle } from '../runtime/runtime.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import { withMarks, type VoteMarks } from '../runtime/protection.ts';
 
 const RETRY_BACKOFF: Backoff = { firstMs: 100, maxMs: 5_000 };
 /**
@@ -61,6 +62,7 @@ export class DiskWriter {
   readonly #runtime: Runtime;
   readonly #store: LogStore;
   readonly #handlers: DiskWriterHandlers;
+  readonly #marks: VoteMarks | undefined;
   #queue: QueuedWrite[] = [];
   #inFlight: QueuedWrite[] = [];
   #startedAt = 0;
@@ -75,9 +77,14 @@ export class DiskWriter {
   #cancelRetry: (() => void) | undefined;
   #stopped = false;
 
-  constructor(runtime: Runtime, store: LogStore, handlers: DiskWriterHandlers) {
+  constructor(
+    runtime: Runtime,
+    { store, marks }: { readonly store: LogStore; readonly marks?: VoteMarks },
+    handlers: DiskWriterHandlers,
+  ) {
     this.#runtime = runtime;
     this.#store = store;
+    this.#marks = marks;
     this.#handlers = handlers;
     this.#durable = durableIn(store);
   }
@@ -121,7 +128,7 @@ export class DiskWriter {
    */
   write(request: PersistRequest | undefined, messages: readonly Message[]): void {
     if (request !== undefined) {
-      this.#queue.push({ request, messages });
+      this.#queue.push({ request: this.#marked(request), messages });
       if (this.#inFlight.length === 0) this.#next();
       return;
     }
@@ -138,6 +145,11 @@ export class DiskWriter {
     this.#stopped = true;
     this.#queue = [];
     this.#cancelRetry?.();
+  }
+
+  #marked(request: PersistRequest): PersistRequest {
+    if (request.metadata === undefined || this.#marks === undefined) return request;
+    return { ...request, metadata: withMarks(request.metadata, this.#marks) };
   }
 
   #next(): void {

@@ -1,5 +1,6 @@
 /** Replaces the state of a state machine by the snapshot in the store. */
 import {
+  comesFromDatabase,
   comesFromProcess,
   HoldfastError,
   needsNewerRelease,
@@ -55,6 +56,7 @@ export async function restoreFrom(
   });
   try {
     await stateMachine.restore(chunks, {
+      index: reader.meta.index,
       version: checkVersion(stateMachine, reader.meta.membership),
     });
     return reader.meta;
@@ -70,7 +72,8 @@ export function restoreError(error: unknown): HoldfastError {
   if (error instanceof NewerFormatError) return needsNewerRelease(error);
   if (error instanceof WrongProgramError) return error;
   // Avoid a false `corrupt-data`: an operator who sees it deletes the store.
-  const otherwise = comesFromProcess(error) ? 'internal' : 'corrupt-data';
+  const otherwise =
+    comesFromProcess(error) || comesFromDatabase(error) ? 'internal' : 'corrupt-data';
   const code = error instanceof HoldfastError ? error.code : otherwise;
   const remedy = code === 'corrupt-data' ? remedyFor(error) : '';
   const text = `the snapshot cannot be restored: ${messageOf(error)}${remedy}`;

@@ -69,7 +69,7 @@ export class ClusterTimeout {
     const { id: own } = this.#runtime;
     const present = (id: NodeId): boolean => id === own || this.#peers.connected(id) !== undefined;
     const agrees = (id: NodeId): boolean =>
-      id === own || this.#peers.connected(id)?.start?.electionTimeoutMs === this.#ownMs;
+      id === own || this.#peers.connected(id)?.start.electionTimeoutMs === this.#ownMs;
     return (
       outgoing.length === 0 &&
       voters.filter(present).length >= majority(voters.length) &&

@@ -83,8 +83,6 @@ export class KnownPositions {
       default:
         unreachable(message);
     }
-    // Release 0.1.0 does not announce its position.
-    if (start === undefined) return;
     const { startId } = start;
     const { term } = message;
     const known = this.#known.get(id);
@@ -100,7 +98,7 @@ export class KnownPositions {
   /** Returns the rejection for a peer whose store was rolled back; otherwise undefined. */
   check({ id, storeId, start }: PeerIdentity): ReturnType<TransportHandlers['refuseStore']> {
     const known = this.#known.get(id);
-    if (known?.storeId !== storeId || start === undefined) return undefined;
+    if (known?.storeId !== storeId) return undefined;
     const { term, lastIndex } = start.position;
     const isOlder = term < known.term || (term === known.term && lastIndex < known.index);
     if (!isOlder || known.startId === start.startId) return undefined;

@@ -30,6 +30,18 @@ function managedError(): HoldfastError {
   return new HoldfastError('membership-refused', `${rule}: start or stop replicas instead`);
 }
 
+function aloneError(): HoldfastError {
+  const risk = 'this node has no peers, so it would begin a second cluster if it lost its disk';
+  const remedy = 'restart it on its data with --join, or with `peers: {}`, and add the member then';
+  return new HoldfastError('membership-refused', `${risk}: ${remedy}`);
+}
+
+interface ChangeContext {
+  readonly stamp: () => number;
+  readonly unavailable: UnavailableResult;
+  readonly beginsAlone: boolean;
+}
+
 type Rejection = Extract<ReturnType<Raft['changeMembership']>, { type: 'refused' }>['reason'];
 
 interface PendingChange {
@@ -52,6 +64,7 @@ export class MemberChanges implements LeaderService {
   readonly #machines: MachineVersions;
   readonly #stamp: () => number;
   readonly #unavailable: UnavailableResult;
+  readonly #beginsAlone: boolean;
   #pending: PendingChange[] = [];
 
   constructor(
@@ -59,8 +72,7 @@ export class MemberChanges implements LeaderService {
     peers: Peers,
     level: ClusterLevel,
     machines: MachineVersions,
-    stamp: () => number,
-    unavailable: UnavailableResult,
+    { stamp, unavailable, beginsAlone }: ChangeContext,
   ) {
     this.#raft = raft;
     this.#peers = peers;
@@ -68,6 +80,7 @@ export class MemberChanges implements LeaderService {
     this.#machines = machines;
     this.#stamp = stamp;
     this.#unavailable = unavailable;
+    this.#beginsAlone = beginsAlone;
   }
 
   /** Starts the changes that may start now. Returns those that wait for an earlier change. */
@@ -80,6 +93,7 @@ export class MemberChanges implements LeaderService {
       const change = decodeChange(waiter.command);
       if (change.type === 'mark') return this.#mark(waiter, change.mark);
       if (this.#level.hasAutopilot && MANUAL_CHANGES.has(change.type)) throw managedError();
+      if (this.#beginsAlone && change.type === 'add') throw aloneError();
       const raisesLevel = change.type === 'raiseLevel';
       if (raisesLevel && this.#level.awaitsSpares) return false;
       const target = raisesLevel ? this.#level.target() : targetOf(this.#raft.membership, change);

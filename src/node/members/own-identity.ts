@@ -1,5 +1,5 @@
 /** The identity that this node sends to its peers. */
-import { FIRST_LEVEL, HoldfastError, NEWEST_LEVEL, RELEASE } from '../../base/index.ts';
+import { HoldfastError, NEWEST_LEVEL, RELEASE } from '../../base/index.ts';
 import { memberOf } from '../../raft/index.ts';
 import type { Membership, NodeId, SnapshotMeta } from '../../raft/index.ts';
 import type {
@@ -11,10 +11,10 @@ import type {
 } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 import { knownVersion } from '../runtime/machine-version.ts';
-import { bootstrapTerms } from '../bootstrap/shared-settings.ts';
 import { promiseOf } from '../runtime/raft-options.ts';
 import { wholeTimeout } from '../runtime/effective-settings.ts';
 import { bootstrapIndex, type Seed } from '../bootstrap/seed.ts';
+import { bootstrapTerms, type Beginning } from '../bootstrap/shared-settings.ts';
 import { HeapGuard } from './heap-guard.ts';
 
 export interface IdentityHooks {
@@ -39,14 +39,6 @@ export interface IdentityHooks {
 /** The size limit of the configuration in the handshake message, which also has other fields. */
 const MAX_CONFIGURATION_CHARS = 8 * 1024;
 
-/** The release assumed for a peer that announces none: only 0.1.0 does not announce its release. */
-export const FIRST_RELEASE: ReleaseIdentity = {
-  release: '0.1.0',
-  newestLevel: FIRST_LEVEL,
-  holdsLevel: false,
-  proposedConfiguration: undefined,
-};
-
 export class OwnIdentity {
   readonly storeId: string;
   readonly seed: Seed | undefined;
@@ -59,15 +51,15 @@ export class OwnIdentity {
   readonly #startId: string;
   readonly #startedAt: number;
 
-  constructor(options: NodeOptions, storeId: string, seed: Seed | undefined, hooks: IdentityHooks) {
+  constructor(options: NodeOptions, storeId: string, beginning: Beginning, hooks: IdentityHooks) {
     this.#options = options;
     this.storeId = storeId;
     this.#hooks = hooks;
     this.heap = new HeapGuard(options);
-    this.seed = seed;
+    this.seed = beginning.seed;
     this.#startId = options.environment.newId();
     this.#startedAt = options.environment.now();
-    this.bootstrapTerms = bootstrapTerms(options.peers, seed?.digest);
+    this.bootstrapTerms = bootstrapTerms(options.peers, beginning);
     const { configuration = '', proposedConfiguration } = options.stateMachine;
     this.#release = {
       release: RELEASE,

@@ -25,7 +25,7 @@ export interface MembershipFault {
  * own log goes further than that of c and does not name c any more, and sends c a notice. Entry 9
  * follows only when entry 8 is committed, so no later leader can roll the removal back.
  *
- * A notice is a `ForwardResponse` with a request id that is never used: release 0.1.0 ignores it.
+ * A notice is a `ForwardResponse` with a request id that is never used.
  */
 export class OwnMembership {
   readonly #raft: Raft;

@@ -83,9 +83,7 @@ export class Pace {
   #report(ownMs: number, now: number): void {
     this.#reportedAt = now;
     const iterationMs = Math.ceil(ownMs);
-    for (const { id, start } of this.#peers.all()) {
-      // Release 0.1.0 closes the connection at a message that it does not know.
-      if (start === undefined) continue;
+    for (const { id } of this.#peers.all()) {
       this.#sender.send({ type: 'busy', from: this.#runtime.id, to: id, iterationMs });
     }
   }

@@ -11,7 +11,7 @@ import {
   shownDigest,
 } from '../bootstrap/shared-settings.ts';
 import { versionOf } from '../runtime/machine-version.ts';
-import { FIRST_RELEASE, type OwnIdentity } from './own-identity.ts';
+import type { OwnIdentity } from './own-identity.ts';
 
 /** Processes whose starts are at most this far apart count as started together. */
 const SAME_START_MS = 250;
@@ -49,7 +49,8 @@ export class PeerAdmission {
    * id.
    */
   staysConnected(present: PeerIdentity, newcomer: PeerIdentity): boolean {
-    const [first, second] = [present.start!, newcomer.start!];
+    const first = present.start;
+    const second = newcomer.start;
     const [one, other] = [first.position, second.position];
     const ahead =
       one.lastTerm - other.lastTerm || one.lastIndex - other.lastIndex || one.term - other.term;
@@ -119,7 +120,7 @@ export class PeerAdmission {
    */
   #outdated(peer: PeerIdentity, membership: Membership | undefined): string | undefined {
     const level = membership === undefined ? FIRST_LEVEL : levelOf(membership);
-    const { release, newestLevel } = peer.release ?? FIRST_RELEASE;
+    const { release, newestLevel } = peer.release;
     if (newestLevel < level) {
       const needed = `start it with release ${releaseOf(level)} or later`;
       return `${peer.id} runs release ${release}, but the cluster is at level ${level}: ${needed}`;
@@ -152,7 +153,7 @@ export class PeerAdmission {
 
   /** Rejects a peer of an earlier cluster that was restored from the same backup and still runs. */
   #foreignRestore({ id, address, clusterId, start }: PeerIdentity): string | undefined {
-    if (start === undefined || start.listenerStoreId === this.#self.storeId) return undefined;
+    if (start.listenerStoreId === this.#self.storeId) return undefined;
     const own = this.#options.id;
     const text =
       `${own} is set to bootstrap a cluster from a restored backup, but ${id} belongs to ` +
@@ -181,7 +182,7 @@ export class PeerAdmission {
   #differences(peer: PeerIdentity, membership: Membership | undefined): string | undefined {
     const { id, peers } = this.#options;
     const ours = this.#self.release.proposedConfiguration;
-    const theirs = peer.release?.proposedConfiguration;
+    const theirs = peer.release.proposedConfiguration;
     const isSettled = ours !== undefined && theirs !== undefined;
     if (isSettled && (membership !== undefined || peer.clusterId !== '')) return undefined;
     const differing = isSettled

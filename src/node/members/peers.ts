@@ -12,7 +12,7 @@ import type { NodeOptions } from '../runtime/contract.ts';
 import { bootstrapText } from '../bootstrap/shared-settings.ts';
 import { KnownMembers } from './known-members.ts';
 import { KnownPositions } from './known-positions.ts';
-import { FIRST_RELEASE, type OwnIdentity } from './own-identity.ts';
+import type { OwnIdentity } from './own-identity.ts';
 import { capped } from './heap-guard.ts';
 import { PeerDates } from './peer-dates.ts';
 import { PeerAddresses } from './peer-addresses.ts';
@@ -90,14 +90,10 @@ export class Peers {
     return this.#self.release;
   }
 
-  /**
-   * Whether a node belongs to this node's cluster, so that its messages are accepted. A peer of
-   * release 0.1.0 without a cluster id counts too: it does not notify connected peers when it finds
-   * its cluster.
-   */
-  isOfThisCluster({ clusterId, start }: PeerIdentity): boolean {
+  /** Whether a node belongs to this node's cluster, so that its messages are accepted. */
+  isOfThisCluster({ clusterId }: PeerIdentity): boolean {
     const own = this.#self.clusterId;
-    return clusterId === own || own === '' || (clusterId === '' && start === undefined);
+    return clusterId === own || own === '';
   }
 
   members(): MembersOnRecord {
@@ -134,7 +130,7 @@ export class Peers {
     return [...this.#connected.values()].every(({ release }) => {
       // A peer without `proposedConfiguration` agrees: its configuration was compared when it
       // connected.
-      const theirs = release?.proposedConfiguration;
+      const theirs = release.proposedConfiguration;
       return theirs === undefined || theirs === proposedConfiguration;
     });
   }
@@ -189,9 +185,8 @@ export class Peers {
 
   seen(peer: PeerIdentity): void {
     this.#connected.set(peer.id, peer);
-    this.#releases.set(peer.id, peer.release ?? FIRST_RELEASE);
-    if (peer.start === undefined) this.#promises.delete(peer.id);
-    else this.#promises.set(peer.id, peer.start.promisedMs);
+    this.#releases.set(peer.id, peer.release);
+    this.#promises.set(peer.id, peer.start.promisedMs);
     if (peer.stateBudget === undefined) this.#budgets.delete(peer.id);
     else this.#budgets.set(peer.id, peer.stateBudget);
     this.dates.reported(peer.id, peer.date);

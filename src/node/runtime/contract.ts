@@ -5,18 +5,20 @@ import type {
   HoldfastError,
   LogLevel,
   ReplicaStatus,
-  ReplicaSummary,
   StateVerification,
 } from '../../base/index.ts';
-import type { LogStore } from '../../log-store/index.ts';
+import type { LogStore, RecoveredLog } from '../../log-store/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Entry, Member, Membership, NodeId, Role } from '../../raft/index.ts';
-import type { Offer, Placement, StateBudget, Transport } from '../../transport/index.ts';
+import type { StateBudget, Transport } from '../../transport/index.ts';
+import type { AutopilotCalls } from './autopilot-calls.ts';
+import type { PortProtection } from './protection.ts';
 import type { DatedState } from './dated-state.ts';
 import type { CallTiming } from './call-timing.ts';
 import type { OwnState } from './own-state.ts';
 import type { LogBudget, NodeSettings } from './settings.ts';
 import type { ServiceUpgrades } from './service-upgrades.ts';
+import type { Shedding } from './shedding.ts';
 import type { StateMachine } from './state-machine.ts';
 
 export type { LogLevel };
@@ -117,6 +119,10 @@ export interface NodeOptions {
   readonly address: string;
   /** The initial members with addresses, this node included; empty to join an existing cluster. */
   readonly peers: ReadonlyMap<NodeId, string>;
+  /** The store records it, and a later start with less fails. */
+  readonly protection?: PortProtection;
+  /** Whether it would bootstrap a cluster alone on an empty store. It then adds no member. */
+  readonly beginsAlone?: boolean;
   /** The cluster to join, if it is known: the node then joins no other. */
   readonly joins?: JoinedCluster | undefined;
   /** With it, cluster time counts outages, as in a service. By default it stands still in them. */
@@ -126,6 +132,14 @@ export interface NodeOptions {
   readonly store: LogStore;
   readonly transport: Transport;
   readonly stateMachine: StateMachine;
+  /** Whether the machine may have a state at the start, as in a database: see `FirstSnapshot`. */
+  readonly mayKeepState?: boolean;
+  /** Whether `snapshot` may await before it has fixed its view: see `SnapshotStarts`. */
+  readonly mayAwaitSnapshot?: boolean;
+  /** Rejects the start if the open store is that of another kind of machine. */
+  readonly checkStoredKind?: (store: LogStore) => Promise<void>;
+  /** Rejects the start, before it changes the store, if its data may not be used here. */
+  readonly checkOrigin?: ((recovered: RecoveredLog) => Promise<void>) | undefined;
   /** Writes and reads the log's notes. If absent, the log has none. */
   readonly notes?: LogNoteKeeper | undefined;
   readonly environment: Environment;
@@ -135,7 +149,11 @@ export interface NodeOptions {
   /** Absent: only the settings decide how much log is kept. */
   readonly logBudget?: LogBudget | undefined;
   /** Makes the leader adjust the membership to the running replicas, aiming at `voters` voters. */
-  readonly autopilot?: { readonly voters: number; readonly isEphemeral?: boolean } | undefined;
+  readonly autopilot?: { readonly voters: number } | undefined;
+  /** Lets a cluster without a seed begin at an index from the date: see also `beginAt`. */
+  readonly beginsAtDate?: boolean;
+  /** Absent: commands wait for an overloaded leader until their timeout. */
+  readonly shedding?: Shedding | undefined;
   /** Keeps the cluster at its level until an operator raises it. */
   readonly holdLevel?: boolean;
   /**
@@ -166,22 +184,6 @@ export interface NodeOptions {
   readonly onFatal?: (error: HoldfastError) => void;
 }
 
-/** The calls that a replica makes to its node. */
-export interface AutopilotCalls {
-  /**
-   * Handles a replica's offer to join, and returns its assigned role. The replica belongs to this
-   * cluster, or to none yet. Returns undefined unless this node leads.
-   */
-  place(offer: Offer): Placement | undefined;
-  /** All replicas; undefined unless this node leads. */
-  replicas(): readonly ReplicaSummary[] | undefined;
-  /**
-   * Reports that a replica of this cluster was found at this address, which the membership may
-   * lack.
-   */
-  peerAt(id: string, address: string): void;
-}
-
 export type CallResult =
   | { readonly type: 'ok'; readonly payload: Uint8Array }
   | { readonly type: 'error'; readonly error: HoldfastError };
@@ -206,8 +208,11 @@ export interface ProposeOptions extends CallOptions {
 export interface ReadOptions extends CallOptions {
   /** The query usually takes a few microseconds, so it runs before slower ones. Absent: false. */
   readonly isQuick?: boolean;
-  /** A local backup needs no leader to expire what is overdue; see `DatedState`. */
-  readonly isBackup?: boolean;
+  /**
+   * A `local` read takes the state as it is. It waits neither for a leader to expire what is
+   * overdue (see `DatedState`), nor for the replay after a restart. Absent: false.
+   */
+  readonly isAsIs?: boolean;
 }
 
 /** The release of a member, as far as known; undefined while it is not connected. */

@@ -55,6 +55,11 @@ export class NodeLogger {
     this.level = options.logLevel ?? 'info';
   }
 
+  /** Returns a logger with the same target, for lines that another thread has filtered. */
+  unfiltered(): NodeLogger {
+    return new NodeLogger({ ...this.#options, logLevel: 'debug' });
+  }
+
   /** The lowest level that is logged. */
   get level(): LogLevel {
     return this.#level;

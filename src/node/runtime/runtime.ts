@@ -3,7 +3,7 @@
  */
 import type { NodeId } from '../../raft/index.ts';
 import type { CallTiming } from './call-timing.ts';
-import type { Environment } from './contract.ts';
+import type { Environment, NodeOptions } from './contract.ts';
 import type { NodeSettings } from './settings.ts';
 import type { Instruments } from './instruments.ts';
 import type { LoopStalls } from './loop-stalls.ts';
@@ -23,6 +23,7 @@ export interface Runtime {
   /** Returns the commands inside a client's batch: see `StateMachine.joinedIn`. */
   readonly joinedIn?: StateMachine['joinedIn'];
   readonly countJoined?: StateMachine['countJoined'];
+  readonly shedding?: NodeOptions['shedding'];
   readonly sentAs?: StateMachine['sentAs'];
   /**
    * Passes the completion of an asynchronous step to the main loop, which runs it in an iteration.

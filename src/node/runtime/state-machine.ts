@@ -8,14 +8,18 @@ import type { LeaderSide } from './leader-side.ts';
  *
  * `apply` must be deterministic, because every replica applies the same commands in the same order
  * and must reach the same state. It may use only the state, the command and the context: no clock,
- * no randomness, no I/O, and no iteration order that depends on memory.
+ * no randomness, no other I/O, and no iteration order that depends on memory.
+ *
+ * The state may live in a database. A node saves a snapshot before its first command, and begins
+ * every later start with `restore`, unless the machine has `appliedIndex`.
  *
  * To reject a command, return a result that says so, or throw before you change anything. After an
  * exception the caller gets `invalid-command`, the entry counts as applied on every replica, and
  * the node continues.
  *
  * Two kinds of exceptions stop the node instead, and it applies the entry again after a restart:
- * - The process ran out of memory or stack, or a system call failed. Other replicas may succeed.
+ * - The process ran out of memory or stack, a system call failed, or SQLite failed for a reason
+ *   other than the statement and the data. Other replicas may succeed.
  * - The machine found its own state broken, and threw a `HoldfastError` with the code `internal`.
  */
 export interface BasicStateMachine {
@@ -30,9 +34,9 @@ export interface BasicStateMachine {
   /** Serves a read from the current state. An exception is passed to the caller. */
   query(request: Uint8Array): Uint8Array;
   /**
-   * Takes a point-in-time snapshot. The node reads the chunks later, while it applies more
-   * commands, and they must still show the state at the time of this call. The same state must give
-   * the same bytes on every replica.
+   * Takes a point-in-time snapshot. Commands wait for its first chunk. The node reads the others
+   * while it applies more commands, and they must still show the state at the time of this call.
+   * The same state must give the same bytes on every replica.
    *
    * The node splits chunks above 1 MiB. The machine may overwrite a chunk once the next one is
    * requested. An empty chunk is not stored: yield one during long work to let the node run.
@@ -53,7 +57,18 @@ export interface StateMachine
     MachinePerformance,
     MachineMemory,
     MachineRepair,
-    MachineServerHooks {}
+    MachineServerHooks {
+  /**
+   * For a state in a database: returns the last `context.index` that `apply` or `restore` has
+   * saved, or 0 if the database is empty. A start then neither restores nor applies what the
+   * database has.
+   *
+   * Save the index in the same transaction as each change. A `restore` that needs several
+   * transactions must save 0 in the first, and its index in the last. Any exception of `apply`
+   * stops the node of such a machine, so reject a command by its result.
+   */
+  appliedIndex?(): number;
+}
 
 /** An optional part of `StateMachine`: keeps replicas equal when their code or settings differ. */
 export interface MachineVersioning {
@@ -241,6 +256,8 @@ export interface AppliedCommand {
 
 /** What the node passes to `snapshot` and `restore`. */
 export interface SnapshotContext {
+  /** The log index of the last entry that the snapshot includes. A node always passes it. */
+  readonly index?: number;
   /**
    * The version of the state machine that was active at this snapshot. Nodes whose code has no
    * later version must be able to read the snapshot.

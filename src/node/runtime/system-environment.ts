@@ -1,7 +1,7 @@
 /** The only place where a node uses the real clock, timers and randomness. */
-import { AsyncResource } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
 import {
+  AsyncScope,
   clearTimeout,
   dateNow,
   liveHeap,
@@ -23,7 +23,7 @@ export function systemEnvironment(
   checkRealTimers();
   // The loop must not inherit the async context of the request that wakes it. One scope serves all
   // timers, since each callback runs in a copy of it.
-  const scope = new AsyncResource('Holdfast');
+  const scope = new AsyncScope();
   return {
     now: machineClock.now,
     leaptAt: () => machineClock.jumpedAtMs,

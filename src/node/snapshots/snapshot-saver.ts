@@ -9,7 +9,7 @@ import type { Runtime } from '../runtime/runtime.ts';
 import type { LogBudget } from '../runtime/settings.ts';
 import { LogRetention } from './log-retention.ts';
 import { takeSnapshot, MAX_CHUNK_BYTES } from './snapshot-stream.ts';
-import type { SnapshotThrottle, SnapshotStream } from './snapshot-stream.ts';
+import type { SnapshotThrottle, SnapshotStream, StreamHooks } from './snapshot-stream.ts';
 import { isLarge, SnapshotSchedule } from './snapshot-schedule.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 import type { RestartCosts } from './restart-costs.ts';
@@ -41,7 +41,7 @@ const MAX_OVERDUE_IF_SUSPECT = 10;
 export type AppliedPosition = Pick<SnapshotMeta, 'index' | 'term' | 'time'> | undefined;
 
 /** What the saver needs to know about how the node applies its log. */
-interface SaverHooks {
+interface SaverHooks extends Pick<StreamHooks, 'onBegin'> {
   readonly applied: () => AppliedPosition;
   /** Whether the node is still replaying the log that its store had at the start. */
   readonly isReplaying: () => boolean;
@@ -371,9 +371,10 @@ export class SnapshotSaver {
     const requests = this.#requests.splice(0);
     try {
       const version = machineVersionOf(meta.membership);
-      stream = takeSnapshot(this.#stateMachine, { version }, this.#runtime.environment, {
+      stream = takeSnapshot(this.#stateMachine, { index, version }, this.#runtime.environment, {
         isStopped: () => this.#phase.type === 'stopped',
         mayKeep: mayKeepChunks(this.#store),
+        onBegin: this.#hooks.onBegin,
         divided: (chunkBytes) => this.#divided(chunkBytes),
       });
     } catch (error) {

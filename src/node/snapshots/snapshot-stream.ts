@@ -44,6 +44,8 @@ export interface StreamHooks {
    * its buffer.
    */
   readonly mayKeep: boolean;
+  /** Called once the first chunk is requested. */
+  readonly onBegin?: ((firstChunk: Promise<unknown>) => void) | undefined;
   /** Called when a chunk had more than `MAX_CHUNK_BYTES`. */
   readonly divided?: (bytes: number) => void;
 }
@@ -63,6 +65,7 @@ export function takeSnapshot(
   const first = stream.next();
   // Avoid an unhandled rejection: the consumer of the chunks gets the error later.
   first.catch(() => {});
+  hooks.onBegin?.(first);
   const pace = new SnapshotThrottle(environment);
   return {
     chunks: paced(first, stream, pace, hooks),

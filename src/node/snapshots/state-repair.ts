@@ -34,6 +34,7 @@ const HAND_OVER_TIMEOUTS = 5;
 interface Parts {
   readonly raft: Raft;
   readonly saver: SnapshotSaver;
+  readonly firstSnapshot: { readonly isMissing: boolean };
   readonly snapshotSender: SnapshotSender;
   readonly applier: { readonly index: LogIndex; readonly isReadable: boolean };
   readonly permit: { readonly isGranted: boolean };
@@ -110,7 +111,9 @@ export class StateRepair {
     const isNew = divergedAt > Math.max(raft.inheritedIndex, this.#restoredIndex);
     if (isNew && raft.termAt(divergedAt as LogIndex) === raft.term) this.#following.differs = true;
     const [isLeader, holdsCommit] = [raft.role === 'leader', now < this.#holdUntil];
-    const sendsSnapshotFirst = isLeader && saver.prefersNewerThan(raft.snapshotIndex);
+    const sendsSnapshotFirst =
+      this.#node.firstSnapshot.isMissing ||
+      (isLeader && saver.prefersNewerThan(raft.snapshotIndex));
     const holdsLeadership = this.#awaitsSuccessor(now) && isLeader && saver.canRefresh;
     raft.preferSnapshots({ sendsSnapshotFirst, holdsCommit, holdsLeadership });
     if (isLeader && this.#machine.isSuspect === true) {
@@ -160,8 +163,11 @@ export class StateRepair {
     if (raft.role !== 'leader') {
       if (!raft.isBehind && permit.isGranted) this.#send(from, index, true);
     } else if (saver.canRefresh) {
+      const isFirst = this.#repaired.get(from) !== 0;
       this.#repaired.set(from, 0);
       this.#send(from, index, true);
+      // Until the offer arrives, the follower commits more, and could reach a snapshot saved now.
+      if (isFirst && raft.commitIndex > index) return;
       const begun = this.#requested.get(from);
       const offset = begun?.snapshot.index === raft.snapshotIndex ? begun.offset : 0;
       if (raft.snapshotIndex > index) this.#sendFrom(from, raft.snapshot!, offset);
@@ -172,7 +178,8 @@ export class StateRepair {
 
   /** Serves Raft's request for a chunk. Raft retries a failed one with the newest snapshot. */
   wanted(request: SnapshotReadRequest): void {
-    const { raft, applier, saver, snapshotSender } = this.#node;
+    const { raft, applier, saver, snapshotSender, firstSnapshot } = this.#node;
+    if (firstSnapshot.isMissing) return raft.snapshotChunkSent(request, 'failed');
     const index = this.#freshFrom.get(request.to) ?? applier.index;
     this.#freshFrom.set(request.to, index);
     const isStale = request.offset === 0 && request.snapshot.index < index;

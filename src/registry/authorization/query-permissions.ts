@@ -38,6 +38,8 @@ export function permissionsForQuery(query: RegistryQuery, now: AuthorizationStat
     case 'lockQueue':
     case 'pastQueue':
       return [seeLock(query.name)];
+    case 'grants':
+      return query.holders.map(({ name }) => seeLock(name));
     case 'lockPlace':
       return [own(query.session)];
     case 'changes':

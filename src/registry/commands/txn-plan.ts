@@ -1,12 +1,8 @@
 /** Decides what a transaction will do, and whether it is allowed, before anything is changed. */
 import { limitFields, supports, unreachable } from '../../base/index.ts';
 import { type ExecutionContext, checkNotLocked } from '../execution-context.ts';
-import {
-  byteStringOf,
-  compareStored,
-  type KeyEntry,
-  type KeyVersion,
-} from '../store/key-version.ts';
+import type { KeyEntry, KeyVersion } from '../store/key-version.ts';
+import { MAX_NUMBER_BYTES, wholeNumberIn } from '../store/whole-numbers.ts';
 import { heapOfResults } from '../store/dedup-window.ts';
 import {
   bytesOfRead,
@@ -22,16 +18,8 @@ import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import { ScanBudget, scanInSteps, UNLIMITED } from '../queries/scan.ts';
 import type { Steps } from '../steps.ts';
 import type { LeasePut } from '../schema/put-types.ts';
-import type {
-  CompareOperator,
-  KeyRange,
-  RangeQuery,
-  RegistryError,
-  TxnCommand,
-  TxnCompare,
-  TxnOp,
-} from '../schema/types.ts';
-import { compareLeases, NO_LEASE, sessionIn } from '../schema/lease-id.ts';
+import type { KeyRange, RangeQuery, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
+import { NO_LEASE, sessionIn } from '../schema/lease-id.ts';
 import {
   NO_SESSION,
   type ByteString,
@@ -39,13 +27,12 @@ import {
   type Revision,
   type SessionId,
 } from '../schema/basics.ts';
-import { parseQueueKey } from '../schema/lock-queue-keys.ts';
 import { usesMachines } from '../schema/codec/txn.ts';
 import type { MachineCommand } from '../schema/machine-types.ts';
 import { OpenMachines } from './machines.ts';
 import { isOfOneKey } from './txn-check.ts';
+import { holdsForKey, holdsForRange, noWholeNumber, type Verdict } from './txn-compares.ts';
 import { type KeyStep, TxnKeys } from './txn-keys.ts';
-import type { RegistryState } from '../state.ts';
 
 /**
  * The branch of a transaction that will run, including the chosen branches of nested transactions.
@@ -70,12 +57,6 @@ export type Step =
 type PlainStep = Exclude<KeyStep, { type: 'deleteRange' }>;
 
 const NO_PAYLOAD = new Uint8Array(0);
-/**
- * `increment` reads at most this many bytes, and rejects a longer value even if it is a number with
- * leading zeros.
- */
-const MAX_NUMBER_BYTES = 1024;
-const WHOLE_NUMBER = /^-?[0-9]+$/;
 
 export class Planner {
   readonly #context: ExecutionContext;
@@ -121,8 +102,11 @@ export class Planner {
     let succeeded = true;
     for (const compare of txn.compares) {
       if (!succeeded) break;
-      if (isOfOneKey(compare)) succeeded = holdsForKey(state, compare);
-      else succeeded = yield* holdsForRange(state, compare, this.#budget);
+      const verdict: Verdict = isOfOneKey(compare)
+        ? holdsForKey(state, compare)
+        : yield* holdsForRange(state, compare, this.#budget);
+      succeeded = verdict === true;
+      if (typeof verdict !== 'boolean') this.rejection ??= verdict;
       if (!isOfOneKey(compare)) yield;
     }
     this.#checkBudget();
@@ -293,19 +277,11 @@ export class Planner {
    */
   #sum({ key, by }: Extract<TxnOp, { type: 'increment' }>): number {
     const { store, level } = this.#context.state;
-    const record = store.find(key)?.live;
-    const isTooLong =
-      supports(level, 'incrementReadLimit') && (record?.valueLength ?? 0) > MAX_NUMBER_BYTES;
-    const stored = isTooLong
-      ? record!.value.subarray(0, MAX_NUMBER_BYTES)
-      : (record?.stored ?? '0');
-    const text = byteStringOf(stored);
-    const value = !isTooLong && WHOLE_NUMBER.test(text) ? Number(text) : NaN;
-    if (!Number.isSafeInteger(value)) {
-      this.rejection ??= registryError(
-        'invalid-argument',
-        `key ${show(key)} holds ${show(text)}, which is no whole number below 2^53 to increment`,
-      );
+    const stored = store.find(key)?.live?.stored ?? '0';
+    const maxBytes = supports(level, 'incrementReadLimit') ? MAX_NUMBER_BYTES : Infinity;
+    const value = wholeNumberIn(stored, maxBytes) ?? NaN;
+    if (Number.isNaN(value)) {
+      this.rejection ??= noWholeNumber(key, stored, 'increment', maxBytes);
     } else if (!Number.isSafeInteger(value + by)) {
       this.rejection ??= registryError(
         'invalid-argument',
@@ -369,81 +345,5 @@ export class Planner {
         '(maxTxnReadBytes)',
       limitFields('maxTxnReadBytes', limits.maxTxnReadBytes),
     );
-  }
-}
-
-/** Whether a compare holds in the present state; `TxnCompare` describes absent keys and ranges. */
-function holdsForKey(state: RegistryState, compare: TxnCompare): boolean {
-  if (holdsFor(state, state.store.find(compare.start)?.live, compare)) return true;
-  const queueEntry = comparedQueueEntry(state, compare);
-  return queueEntry !== undefined && holdsFor(state, queueEntry, compare);
-}
-
-/** Like `holdsForKey`, for a range. The result must not be used if the budget is spent. */
-function* holdsForRange(
-  state: RegistryState,
-  compare: TxnCompare,
-  budget: ScanBudget,
-): Steps<boolean> {
-  let empty = true;
-  let all = true;
-  yield* scanInSteps(state, compare, 0 as Revision, budget, (record) => {
-    empty = false;
-    if (compare.target === 'value') {
-      budget.spendOnValue(Math.min(record.valueLength, compare.operand.length));
-    }
-    all = holdsFor(state, record, compare);
-    return all && !budget.spent;
-  });
-  return empty ? holdsFor(state, undefined, compare) : all;
-}
-
-/**
- * Clients check that a session is still in a lock's queue by comparing the `createRevision` of its
- * queue entry with its token. They name the entry by `queueKey` at every level, wherever it is
- * stored.
- */
-function comparedQueueEntry(state: RegistryState, compare: TxnCompare): KeyVersion | undefined {
-  const { start, target, operator, operand } = compare;
-  if (target !== 'createRevision' || operator !== 'equal' || operand === 0) return undefined;
-  const queueEntry = parseQueueKey(start);
-  if (queueEntry === undefined) return undefined;
-  return state.store.find(state.store.locks.keyOf(queueEntry.name, queueEntry.session))?.live;
-}
-
-/** Evaluates a compare against one record, which is undefined for an absent key. */
-function holdsFor(
-  { store }: RegistryState,
-  record: KeyVersion | undefined,
-  compare: TxnCompare,
-): boolean {
-  if (compare.target === 'lease') {
-    const lease = store.sessions.leaseOf(record?.session ?? NO_SESSION);
-    return satisfies(compareLeases(lease, compare.operand), compare.operator);
-  }
-  if (compare.target !== 'value') {
-    const found: number = record === undefined ? 0 : record[compare.target];
-    return satisfies(found - compare.operand, compare.operator);
-  }
-  if (record === undefined) return false;
-  return satisfies(compareStored(record.stored, compare.operand), compare.operator);
-}
-
-/**
- * `difference` is below 0, 0 or above 0 when the found value is less than, equal to or greater than
- * the operand.
- */
-function satisfies(difference: number, operator: CompareOperator): boolean {
-  switch (operator) {
-    case 'equal':
-      return difference === 0;
-    case 'notEqual':
-      return difference !== 0;
-    case 'less':
-      return difference < 0;
-    case 'greater':
-      return difference > 0;
-    default:
-      return unreachable(operator);
   }
 }

@@ -59,7 +59,7 @@ export class MachineTasks {
 
   /**
    * The command that migrates a machine to a version that all members have. It waits for level 5,
-   * since a node of release 0.4.0 would keep a failed migration in its log.
+   * since below that a failed migration would stay in the log.
    */
   migration(cluster: { readonly machines?: Versions }): Uint8Array | undefined {
     const { machines, level } = this.#state();

@@ -1,6 +1,7 @@
 /** Filtering and sorting for range queries. */
 import { Heap } from '../../base/index.ts';
 import { compareStored, type KeyVersion } from '../store/key-version.ts';
+import { compareAsNumbers } from '../store/whole-numbers.ts';
 import { sortInSteps, type Steps } from '../steps.ts';
 import type { RangeSelection } from '../schema/types.ts';
 
@@ -28,11 +29,17 @@ export function isByKey(select: RangeSelection | undefined): boolean {
   return select === undefined || select.sortBy === 'key';
 }
 
+/** Whether sorting the range reads its values. */
+export function isByValue({ sortBy }: RangeSelection): boolean {
+  return sortBy === 'value' || sortBy === 'number';
+}
+
 type Order = (a: KeyVersion, b: KeyVersion) => number;
 
 function orderOf({ sortBy, descending }: RangeSelection): Order {
   const sign = descending ? -1 : 1;
   if (sortBy === 'value') return (a, b) => sign * compareStored(a.stored, b.stored);
+  if (sortBy === 'number') return (a, b) => sign * compareAsNumbers(a.stored, b.stored);
   return (a, b) => {
     const [left, right] = [a[sortBy], b[sortBy]];
     return left === right ? 0 : left < right ? -sign : sign;
@@ -61,7 +68,7 @@ export class FirstInOrder {
     const byTarget = orderOf(select);
     this.#byTarget = byTarget;
     this.#order = (a, b) => byTarget(a, b) || (a.key < b.key ? -1 : 1);
-    this.#weightOf = select.sortBy === 'value' ? weightOfValue : undefined;
+    this.#weightOf = isByValue(select) ? weightOfValue : undefined;
     this.#count = count;
   }
 

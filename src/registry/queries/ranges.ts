@@ -1,7 +1,7 @@
 import { supports } from '../../base/index.ts';
 import { EMPTY_VALUE, KeyVersion } from '../store/key-version.ts';
 import { checkRevision } from './revision-times.ts';
-import { FirstInOrder, hasFilter, isByKey, matches } from './ordering.ts';
+import { FirstInOrder, hasFilter, isByKey, isByValue, matches } from './ordering.ts';
 import { recentVersions } from './recent-versions.ts';
 import { registryError } from '../limit-checks.ts';
 import { type ScanBudget, scanInSteps } from './scan.ts';
@@ -128,7 +128,7 @@ export function* firstRecords(
     for (const record of recent) found.add(record);
     return { records: yield* found.sorted(), next: undefined };
   }
-  const byValue = select!.sortBy === 'value';
+  const byValue = isByValue(select!);
   const next = yield* visit(state, query, budget, (record) => {
     found.add(record);
     return !byValue || budget.spendOnValue(record.valueLength);
@@ -171,7 +171,7 @@ export function* spendOnRange(
 ): Steps<void> {
   const { select } = query;
   if (isPlainRange(state, query) || isPlainCount(state, query, budget)) return;
-  const byValue = select?.sortBy === 'value' && !select.countOnly;
+  const byValue = select !== undefined && isByValue(select) && !select.countOnly;
   yield* visit(
     state,
     query,

@@ -3,6 +3,7 @@ import type { RegistryState } from '../state.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { KeyRange } from '../schema/types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
+import { indexedVersionAt } from './version-index.ts';
 
 /**
  * After visiting this many keys, a query returns a partial result, so that other requests can run.
@@ -59,6 +60,14 @@ export class ScanBudget {
 /** An infinite budget, for scans that are bounded in another way. */
 export const UNLIMITED: ScanBudget = new ScanBudget(Infinity, false);
 
+/** The later versions through which a read of one key walks before it uses an index. */
+const MAX_WALKED = 8;
+
+/** A scan of many keys reads each once, so their indexes would only cost time. */
+function isOfOneKey({ start, end }: KeyRange): boolean {
+  return end === `${start}\0`;
+}
+
 export interface ScannedRange extends KeyRange {
   /** Whether to scan from the last key to the first. */
   readonly isBackwards?: boolean;
@@ -86,6 +95,9 @@ export function* scanInSteps(
   let pausesAt = 0;
   let pausedAt: ByteString | undefined;
   const freeUpTo = budget.replicated ? compaction.compactRevision : asOf;
+  // A replicated budget counts each later version, and an index must not have pending changes.
+  const isPlain = budget.replicated || store.isChanging || !isOfOneKey(range);
+  const maxWalked = isPlain ? Infinity : MAX_WALKED;
   const visit = (entry: KeyEntry): boolean => {
     if (budget.used >= pausesAt) {
       pausedAt = entry.key;
@@ -100,7 +112,9 @@ export function* scanInSteps(
     }
     let units = 1;
     let version: KeyVersion | undefined = latest;
-    for (; version !== undefined && version.modRevision > asOf; units++) version = version.previous;
+    for (; version !== undefined && version.modRevision > asOf; units++) {
+      version = units < maxWalked ? version.previous : indexedVersionAt(entry, asOf);
+    }
     if (!budget.spend(units) && !isFirst) {
       stoppedAt = entry.key;
       return false;

@@ -32,13 +32,7 @@ export type * from './map-types.ts';
 export * from './past-types.ts';
 export type * from './put-types.ts';
 export type * from './query-types.ts';
-export {
-  hasQueueShape,
-  QUEUE_KEY_PREFIX,
-  parseQueueKey,
-  queueEntryKey,
-  queueKey,
-} from './lock-queue-keys.ts';
+export { QUEUE_KEY_PREFIX, parseQueueKey, queueEntryKey, queueKey } from './lock-queue-keys.ts';
 export {
   suffixAfterName,
   entryEdgePrefix,

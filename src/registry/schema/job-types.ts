@@ -185,7 +185,7 @@ export interface JobDetails<Data = unknown, State extends JobState | 'done' = Jo
   readonly due: number;
   /** The process that runs it. */
   readonly worker?: string | undefined;
-  /** Why its last attempt failed. */
+  /** Why its last attempt failed. If it is done, why its result could not be kept. */
   readonly error?: string | undefined;
   /** The top of that error's stack, if it is a dead letter. */
   readonly stack?: string | undefined;

@@ -2,7 +2,7 @@
 import type { ByteString, KeyRecord, Revision, SessionId } from './basics.ts';
 import type { ClockStep } from './clock-steps.ts';
 import type { SessionEnd } from './table-types.ts';
-import type { KeyEvent, KeyRange, LockInfo, SessionInfo } from './types.ts';
+import type { KeyEvent, KeyRange, LockInfo, QueueEntryRef, SessionInfo } from './types.ts';
 
 /** The maximum number of revisions or sessions that one query may name. */
 export const MAX_ASKED = 1000;
@@ -53,6 +53,8 @@ export type PastQuery =
     })
   /** The sessions that made these revisions: at most `MAX_ASKED`. */
   | { readonly type: 'authors'; readonly revisions: readonly Revision[] }
+  /** When these queue entries got their locks: at most `MAX_ASKED`. */
+  | { readonly type: 'grants'; readonly holders: readonly QueueEntryRef[] }
   /** The users that own these sessions, and that made these revisions: at most `MAX_ASKED`. */
   | {
       readonly type: 'owners';
@@ -164,6 +166,13 @@ export type PastResponse =
       readonly authors: readonly SessionId[];
       /** Details of the sessions in `authors`, as far as the replica knows them. */
       readonly sessions: readonly PastSession[];
+    }
+  | {
+      readonly type: 'grants';
+      readonly revision: Revision;
+      readonly clock: readonly ClockStep[];
+      /** The cluster time of each grant; undefined if there was none that this replica knows. */
+      readonly times: readonly (number | undefined)[];
     }
   | {
       readonly type: 'owners';

@@ -228,6 +228,8 @@ export type TxnCompare = KeyRange & { readonly operator: CompareOperator } & (
     | { readonly target: 'lease'; readonly operand: LeaseId }
     /** Values compare in the order of their bytes. */
     | { readonly target: 'value'; readonly operand: Uint8Array }
+    /** The value as `increment` reads it; any other rejects the transaction. Needs level 8. */
+    | { readonly target: 'number'; readonly operand: number }
   );
 
 export type TxnOp =
@@ -351,7 +353,8 @@ export interface RangeQuery extends KeyRange {
   readonly select?: RangeSelection;
 }
 
-export type SortTarget = 'key' | 'version' | 'createRevision' | 'modRevision' | 'value';
+/** `value` sorts by bytes. `number` puts numbers first, and needs level 8 in the log. */
+export type SortTarget = 'key' | 'version' | 'createRevision' | 'modRevision' | 'value' | 'number';
 
 /** Which keys of a range to return, and in which order. */
 export interface RangeSelection {
@@ -416,10 +419,7 @@ export interface RegistryStats {
 export type LeaseQuery =
   /** Renews the sessions. */
   | { readonly type: 'keepAlive'; readonly sessions: readonly SessionId[] }
-  /**
-   * Reads leases, and renews them if `renew` is set. Leaders of releases before 0.3.0 respond with
-   * an empty `keepAlive`.
-   */
+  /** Reads leases, and renews them if `renew` is set. */
   | {
       readonly type: 'leases';
       readonly renew: boolean;

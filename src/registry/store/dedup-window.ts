@@ -125,8 +125,7 @@ export class DedupWindow {
 
   /**
    * Returns whether a sequence number is new, has a cached result, or is rejected. Clients
-   * recognize a full window by the limit in the error's fields, and older clients by the message
-   * text.
+   * recognize a full window by the limit in the error's fields.
    */
   classify(sequence: number, limits: RegistryLimits): Verdict {
     if (sequence <= this.#floor) {

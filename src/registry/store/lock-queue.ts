@@ -7,10 +7,16 @@ import type { ByteString, SessionId } from '../schema/basics.ts';
 export interface QueueEntry extends LockHolder {
   readonly entry: KeyEntry;
   readonly terms: LockTerms;
+  /**
+   * The cluster time of the grant. It is not part of the replicated state, so it is undefined after
+   * a restore, as it is while the entry waits.
+   */
+  grantedAt: number | undefined;
 }
 
 export function queueEntryOf(entry: KeyEntry, session: SessionId, terms: LockTerms): QueueEntry {
-  return { session, token: entry.latest.createRevision as number as FencingToken, entry, terms };
+  const token = entry.latest.createRevision as number as FencingToken;
+  return { session, token, entry, terms, grantedAt: undefined };
 }
 
 /**
@@ -73,9 +79,9 @@ export class LockQueue {
   }
 
   /** Appends an entry to the queue, and returns whether it gets the lock at once. */
-  join(queueEntry: QueueEntry): boolean {
+  join(queueEntry: QueueEntry, time?: number): boolean {
     const isGranted = this.admits(queueEntry.terms);
-    if (isGranted) this.#grant(queueEntry);
+    if (isGranted) this.#grant(queueEntry, time);
     else this.waiting.set(queueEntry.session, queueEntry);
     return isGranted;
   }
@@ -83,13 +89,13 @@ export class LockQueue {
   /**
    * Removes a session's queue entry. Calls `decided` with it, and with each newly granted entry.
    */
-  leave(session: SessionId, decided: (entry: QueueEntry) => void): void {
+  leave(session: SessionId, decided: (entry: QueueEntry) => void, time: number): void {
     const queueEntry = this.find(session);
     if (queueEntry === undefined) return;
     if (this.granted.delete(session)) this.permits -= queueEntry.terms.permits;
     else this.waiting.delete(session);
     decided(queueEntry);
-    this.#grantMore(decided);
+    this.#grantMore(decided, time);
   }
 
   /**
@@ -100,7 +106,10 @@ export class LockQueue {
     this.granted.clear();
     this.waiting.clear();
     this.permits = 0;
-    for (const queueEntry of queueEntries) this.join(queueEntry);
+    for (const queueEntry of queueEntries) {
+      queueEntry.grantedAt = undefined;
+      this.join(queueEntry);
+    }
   }
 
   #isCompatibleWithHolders(terms: LockTerms): boolean {
@@ -113,17 +122,18 @@ export class LockQueue {
     return terms.mode === 'semaphore' && this.permits + terms.permits <= terms.limit;
   }
 
-  #grant(queueEntry: QueueEntry): void {
+  #grant(queueEntry: QueueEntry, time: number | undefined): void {
+    queueEntry.grantedAt = time;
     this.granted.set(queueEntry.session, queueEntry);
     this.permits += queueEntry.terms.permits;
   }
 
   /** Grants the lock to waiters in order, up to the first that must keep waiting. */
-  #grantMore(decided: (queueEntry: QueueEntry) => void): void {
+  #grantMore(decided: (queueEntry: QueueEntry) => void, time: number): void {
     for (const queueEntry of this.waiting.values()) {
       if (!this.#isCompatibleWithHolders(queueEntry.terms)) return;
       this.waiting.delete(queueEntry.session);
-      this.#grant(queueEntry);
+      this.#grant(queueEntry, time);
       decided(queueEntry);
     }
   }

@@ -121,7 +121,7 @@ export class LockTable {
     const queueEntry = queueEntryOf(entry, sessionOfQueueKey(entry.key), terms);
     const queue = this.#queues.get(lockOfQueueKey(entry.key))!;
     this.#count(queue, -1);
-    const isGranted = queue.join(queueEntry);
+    const isGranted = queue.join(queueEntry, entry.latest.time);
     this.#count(queue, 1);
     if (isGranted) this.onDecided(queueEntry);
   }
@@ -129,7 +129,7 @@ export class LockTable {
   left(entry: KeyEntry): void {
     const queue = this.#queues.get(lockOfQueueKey(entry.key))!;
     this.#count(queue, -1);
-    queue.leave(sessionOfQueueKey(entry.key), this.onDecided);
+    queue.leave(sessionOfQueueKey(entry.key), this.onDecided, entry.latest.time);
     this.#count(queue, 1);
   }
 

@@ -4,7 +4,7 @@
  * A node starts with the state of its snapshot, or with an empty one. Requests that it authorizes
  * locally wait until it has applied every permission change that an earlier run may have applied.
  * That requires a leader. If the log has no such change after the snapshot, no leader is needed, so
- * the node still serves local reads and operators during an outage.
+ * the node still admits users and operators during an outage.
  */
 import { HoldfastError, supports } from '../../base/index.ts';
 import type { RaftNode } from '../../node/index.ts';

@@ -12,7 +12,9 @@ type Members = Readonly<Record<string, { readonly address: string }>>;
 /** The options of a service that decide what a certificate grants. */
 export interface PortSecurity {
   readonly peerRule?: PeerCertificates | undefined;
-  readonly tls?: { readonly cert: string } | undefined;
+  readonly tls?:
+    | { readonly cert: string; readonly peerCertificates?: PeerCertificates }
+    | undefined;
   readonly replica?: unknown;
 }
 
@@ -20,6 +22,14 @@ export interface PortSecurity {
 export function sharedCertificate({ tls, replica, peerRule }: PortSecurity): string | undefined {
   const isShared = isOfSecret(tls) || (replica !== undefined && peerRule !== undefined);
   return isShared ? tls?.cert : undefined;
+}
+
+/**
+ * Returns the rule by which a client's certificate logs in as a node. `address` counts only where
+ * it was chosen: a client may share a member's host, and must not lose its restrictions by default.
+ */
+export function loginRule({ peerRule, tls }: PortSecurity): PeerCertificates | undefined {
+  return peerRule === 'address' ? tls?.peerCertificates : peerRule;
 }
 
 /**
@@ -70,14 +80,15 @@ function namesOf(
 
 /**
  * Returns the warning for `status` if a client could pose as a node: every certificate of the CA is
- * accepted from nodes, or nodes need none. In the latter case the warning appears only once
+ * accepted from nodes, nodes need none, or all have one secret. The last two appear only once
  * authentication is enabled.
  */
 export function openPortWarning(
-  rule: PeerCertificates | undefined,
+  { peerRule: rule, tls }: PortSecurity,
   isOpenToAll: boolean,
 ): Pick<StatusReport, 'open' | 'plainNodes'> {
   if (rule === 'any') return { open: 'any certificate from the CA may join as a node' };
+  if (isOfSecret(tls) && !isOpenToAll) return { open: 'whoever has the secret needs no login' };
   if (rule !== undefined) return {};
   const open = 'no certificates: anyone who reaches this port can act as a node; set up TLS';
   return isOpenToAll ? { plainNodes: true } : { open, plainNodes: true };

@@ -8,12 +8,10 @@ import {
   type TrackedConnection,
 } from '../../connections/index.ts';
 import {
-  decodeRequest,
+  readRequest,
   frameResponse,
-  maxFrameBytesIn,
-  OversizedRequestError,
+  MAX_FRAME_BYTES,
   REQUEST_FRAME,
-  UnknownRequestError,
   type Request,
   type Response,
 } from '../../protocol/index.ts';
@@ -22,6 +20,7 @@ import { NODE } from '../../registry/index.ts';
 import type { ClientConnection } from '../../transport/index.ts';
 import {
   acceptHello,
+  CLIENT_HELLO,
   encodeClientWelcome,
   FrameKind,
   FrameWriter,
@@ -88,10 +87,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   readonly #frames: FrameWriter;
   readonly #limits: ServiceLimits;
   readonly #hooks: SocketClientHooks;
-  readonly #helloVersion: number;
   readonly #context: HandlerContext;
-  /** The version of requests and responses on this connection. */
-  readonly #version: number;
   /** The longest frame that this client accepts. */
   readonly #maxResponseBytes: number;
   /** Set when `pauseOutputBytes` are queued, until the socket has drained. */
@@ -123,15 +119,13 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
     this.client = clientAt(connection);
     this.#socket = socket;
     this.#decoder = decoder;
-    this.#helloVersion = connection.version;
     this.connection = connectionOf(socket);
     this.#context = context;
-    this.#version = connection.hello.clientProtocolVersion;
     this.#limits = context.limits;
     this.#hooks = hooks;
     const { maxFrameBytes, pauseOutputBytes } = context.limits;
     this.#noticeBytes = Math.min(pauseOutputBytes, BACKLOG_FROM_BYTES);
-    this.#maxResponseBytes = Math.min(maxFrameBytes, maxFrameBytesIn(this.#version));
+    this.#maxResponseBytes = Math.min(maxFrameBytes, MAX_FRAME_BYTES);
     this.#frames = new FrameWriter(socket, {
       maxFrameBytes: this.#maxResponseBytes,
       defer: hooks.writes.addWrite,
@@ -145,11 +139,8 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   }
 
   /** Accepts the client and begins to read, which may end the connection at once. */
-  start(welcome: Omit<ClientWelcome, 'clientProtocolVersion'>): void {
-    const version = this.#helloVersion;
-    const said = { ...welcome, clientProtocolVersion: this.#version };
-    const hello = { streamKind: 'client', version } as const;
-    acceptHello(this.#socket, hello, encodeClientWelcome(said, version));
+  start(welcome: ClientWelcome): void {
+    acceptHello(this.#socket, CLIENT_HELLO, encodeClientWelcome(welcome));
     this.#flow = receiveFrames(this.#socket, this.#decoder, {
       frame: (frame) => this.#receive(frame),
       violated: (reason) => this.abandon(reason),
@@ -200,7 +191,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
 
   send(response: Response): void {
     if (this.#closed) return;
-    if (frameResponse(this.#frames, response, this.#version) === 0) {
+    if (frameResponse(this.#frames, response) === 0) {
       this.#sendTooLarge(response.id);
     }
     this.#added();
@@ -289,7 +280,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
     if (frame.kind !== REQUEST_FRAME || frame.tail.length > 0) {
       throw new WireError('unexpected-frame', `frame of kind ${frame.kind} instead of a request`);
     }
-    const request = this.#read(frame);
+    const request = readRequest(frame.head, (response) => this.send(response));
     if (request === undefined) return;
     const rejection = request.type === 'member' ? this.#hooks.checkChange(request) : undefined;
     if (rejection !== undefined) {
@@ -334,28 +325,13 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   /**
    * Decodes a request. If it is oversized or of unknown type, sends an error and returns undefined.
    */
-  #read({ head }: Frame): Request | undefined {
-    try {
-      return decodeRequest(head);
-    } catch (error) {
-      const isUnknown = error instanceof UnknownRequestError;
-      if (!isUnknown && !(error instanceof OversizedRequestError)) throw error;
-      const code = isUnknown ? 'wrong-version' : 'too-large';
-      const { id, message } = error;
-      const leader = '';
-      const outcome = 'not-applied';
-      this.send({ type: 'error', id, code, message, outcome, leader });
-      return undefined;
-    }
-  }
-
   #sendTooLarge(id: number): void {
     const limit = this.#maxResponseBytes;
     const message = `the response exceeds ${limit} bytes (maxFrameBytes): request less data`;
     const fields = limitFields('maxFrameBytes', limit);
     const error = { type: 'error', id, code: 'too-large', message, fields } as const;
     const response = { ...error, outcome: 'unknown', leader: '' } as const;
-    frameResponse(this.#frames, response, this.#version);
+    frameResponse(this.#frames, response);
   }
 
   #drained(): void {

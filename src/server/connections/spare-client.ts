@@ -12,6 +12,7 @@ import {
 import type { ClientConnection } from '../../transport/index.ts';
 import {
   acceptHello,
+  CLIENT_HELLO,
   encodeClientWelcome,
   FrameWriter,
   receiveFrames,
@@ -33,12 +34,11 @@ export function serveAsSpare(
   maxFrameBytes: number,
   status: () => StatusReport,
 ): void {
-  const { socket, decoder, version } = client;
-  const { clientProtocolVersion } = client.hello;
+  const { socket, decoder } = client;
   const connection = connectionOf(socket);
-  const hello = { streamKind: 'client', version } as const;
   const reason = connection.admit();
-  if (reason !== undefined) return rejectHello(socket, hello, { code: 'overloaded', reason });
+  if (reason !== undefined)
+    return rejectHello(socket, CLIENT_HELLO, { code: 'overloaded', reason });
   const frames = new FrameWriter(socket, { maxFrameBytes });
   let step = 0;
   connection.serve({
@@ -52,15 +52,15 @@ export function serveAsSpare(
     onForcedClose: () => undefined,
   });
   const { id: nodeId, clusterName, clusterId, leaderAddress, members } = status();
-  const welcome = { nodeId, clusterName, clusterId, leaderAddress, clientProtocolVersion };
+  const welcome = { nodeId, clusterName, clusterId, leaderAddress };
   const addresses = voterAddresses(members);
-  acceptHello(socket, hello, encodeClientWelcome({ ...welcome, members: addresses }, version));
+  acceptHello(socket, CLIENT_HELLO, encodeClientWelcome({ ...welcome, members: addresses }));
   decoder.maxFrameBytes = maxFrameBytes;
   receiveFrames(socket, decoder, {
     frame: ({ kind, head }) => {
       step += 1;
       const response = kind === REQUEST_FRAME ? responseTo(head, status) : undefined;
-      if (response !== undefined) frameResponse(frames, response, clientProtocolVersion);
+      if (response !== undefined) frameResponse(frames, response);
       if (frames.queuedBytes > MAX_UNREAD_BYTES)
         connection.cut('memory', 'it does not read its responses');
     },

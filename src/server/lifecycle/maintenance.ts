@@ -148,7 +148,7 @@ export class Maintenance {
     const { node, service } = this.#server.instance;
     const { id } = node;
     await this.#checkReturn();
-    const wasServing = service.quarantined === undefined;
+    const wasServing = service.quarantined === undefined || this.#isInterrupted;
     await this.#quarantine(options);
     try {
       if (node.status().membership?.voters.includes(id) === true) {

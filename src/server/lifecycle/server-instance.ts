@@ -1,4 +1,5 @@
 /** One instance of a server's node. A reinstall ends one instance and starts the next. */
+import { isIP } from 'node:net';
 import { JobsMachine } from '../../jobs/index.ts';
 import {
   createNode,
@@ -6,12 +7,14 @@ import {
   type NodeLogger,
   type NodeId,
   type NodeOptions,
+  type NodeStatus,
   type RaftNode,
 } from '../../node/index.ts';
-import { oneLine, type HoldfastError, type ReplicaStatus } from '../../base/index.ts';
+import { oneLine, type HoldfastError } from '../../base/index.ts';
 import type { BackupStatus } from '../../base/index.ts';
 import type { ConnectionTracker } from '../../connections/index.ts';
-import { type Downtime, type RegistryLimits, RegistryStateMachine } from '../../registry/index.ts';
+import { shedding, RegistryStateMachine } from '../../registry/index.ts';
+import type { Downtime, RegistryLimits } from '../../registry/index.ts';
 import {
   renewable,
   ruleOf,
@@ -21,7 +24,7 @@ import {
   type TcpTransportOptions,
   type HttpHandler,
 } from '../../transport/index.ts';
-import { certificateNames } from '../../wire/index.ts';
+import { certificateNames, isLocalhost, isLoopback } from '../../wire/index.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { clientOn } from '../requests/connected-client.ts';
 import type { Diagnose, Maintain } from '../requests/handler-context.ts';
@@ -30,23 +33,30 @@ import { hostedMachinesOf } from './machine-options.ts';
 import { MachineActivity } from '../monitoring/machine-activity.ts';
 import { UnhandledEffects } from '../monitoring/unhandled-effects.ts';
 import { RegistryService } from '../registry-service.ts';
-import type { ResolvedOptions, ServerOptions, ServerTls } from './server-options.ts';
+import type { RegistryServiceOptions } from '../service-options.ts';
+import type { ResolvedOptions, ServerTls } from './server-options.ts';
 import { nodeBudgets } from './state-budget.ts';
 import { trackConnections } from './track-connections.ts';
 import { runTreeWork } from './hash-tree-scheduler.ts';
 import { type ServiceStage, serviceUpgrades, StoreSharers } from './service-upgrades.ts';
 import { datedState, WallClock } from './wall-clock.ts';
+import { rejectingStartOn } from './stored-kind.ts';
 
-/** Hooks and shared parts from the server's owner, used by every instance of its node. */
+/** The parts and hooks from the server's owner, used by every instance of its node. */
 export interface ServerHooks {
-  /** The server's logger. By default the server creates one from its options. */
-  readonly log?: NodeLogger;
+  /** This node's own log store, not opened yet. */
+  readonly store: NodeOptions['store'];
+  readonly log: NodeLogger;
+  /** Aborts the start. */
+  readonly signal?: AbortSignal | undefined;
   /** Tracks the connections on all ports of the node. By default each instance has its own. */
   readonly connections?: ConnectionTracker;
   /** Serves diagnostic requests; see `Diagnose`. */
   readonly diagnose?: Diagnose;
   /** Passed on to the node as the option of the same name; see `NodeOptions`. */
   readonly onLeadership?: NodeOptions['onLeadership'];
+  /** See `NodeOptions`. */
+  readonly checkOrigin?: NodeOptions['checkOrigin'];
   /** Called before a node is started. */
   readonly onStarting?: (node: RaftNode) => void;
   /** Receives the HTTP connections to the node's port; without it they are closed. */
@@ -63,13 +73,14 @@ export interface ServerHooks {
   readonly offlineRenewals?: () => (session: number) => number;
   /** Present for a service on one machine. Replicas always count as production. */
   readonly localStage?: ServiceStage;
+  /** Closes the node's port to whoever lacks this key: see `port-key.ts`. */
+  readonly portKey?: string | undefined;
   /** Present if the node belongs to a replica, whose port it shares. */
   readonly replica?: {
     readonly voters: number;
-    readonly isEphemeral: boolean;
     readonly acceptor: TcpTransportOptions['acceptor'];
     readonly joins: NodeOptions['joins'];
-    readonly status: () => ReplicaStatus;
+    readonly status: () => Pick<NodeStatus, 'replica' | 'missing'>;
   };
 }
 
@@ -89,7 +100,6 @@ export interface ServerInstance {
 export interface InstanceOptions {
   /** The audit log; undefined without the option `audit`. */
   readonly audit: AuditLog | undefined;
-  readonly options: ServerOptions;
   readonly resolved: ResolvedOptions;
   readonly environment: Environment;
   /** The initial members; empty to join an existing cluster. */
@@ -110,10 +120,10 @@ export interface InstanceOptions {
  * opened before the node is started.
  */
 export function assembleInstance(setup: InstanceOptions): ServerInstance {
-  const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = setup;
+  const { resolved, environment, peers, joins, maintain, fatal, hooks } = setup;
   const { id, clusterName, address, settings } = resolved;
   const { registry, activity } = registryOf(setup);
-  const secured = tlsOf(options.tls);
+  const secured = tlsOf(resolved.tls);
   const wallClock = datesOf(registry, environment);
   const connections = trackerOf(setup);
   const sharers = hooks.localStage && new StoreSharers();
@@ -127,16 +137,18 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
     joins,
     service: upgradesOf(setup, registry, sharers),
     downtime: (hooks.replica ?? hooks.downtime) && datedState(registry),
-    store: options.store,
+    store: hooks.store,
     transport,
     stateMachine: registry,
     notes: wallClock,
     environment,
     settings,
+    ...beginningOf(setup),
+    shedding,
     autopilot: hooks.replica,
     holdLevel: resolved.holdLevel,
     skipEntries: resolved.skipEntries,
-    ...nodeBudgets(options),
+    ...nodeBudgets({ store: hooks.store, settings: resolved.chosenSettings }),
     onApplied: () => {
       wallClock?.reached(registry.view.time);
       service.applied();
@@ -151,8 +163,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
     },
   };
   const notice = noticeOf(setup, registry);
-  const isLeader = (): boolean => registry.leaderSide.isLeading;
-  const unhandled = new UnhandledEffects({ registry: registry.view, environment, isLeader });
+  const unhandled = unhandledOf(setup, registry);
   const node = createNode(nodeOptions);
   hooks.onStarting?.(node);
   const service = new RegistryService({
@@ -167,9 +178,8 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
     diagnose: hooks.diagnose,
     replica: hooks.replica?.status,
     backups: hooks.backups,
-    peerRule: ruleOf(secured.tls, id),
+    ...securityOf(setup, secured.tls),
     previousLevel: setup.previousLevel,
-    tls: secured.tls,
     audit: setup.audit,
     activity,
     unhandled,
@@ -178,6 +188,24 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
   const stopBackgroundTasks = (): void => tasks.forEach((task) => task.stop());
   const whyCannotRejoin = transport.whyCannotRejoin.bind(transport);
   return { node, service, registry, stopBackgroundTasks, whyCannotRejoin };
+}
+
+function securityOf(
+  { resolved }: InstanceOptions,
+  tls: RenewableTls | undefined,
+): Pick<RegistryServiceOptions, 'tls' | 'peerRule' | 'exposure'> {
+  const { host } = resolved.listen;
+  const isOnLoopback = isLocalhost(host) || (isLoopback(host) && isIP(host) !== 0);
+  const exposure = { isOnLoopback, isInsecure: resolved.protection.isInsecure };
+  return { tls, peerRule: ruleOf(tls, resolved.id), exposure };
+}
+
+function unhandledOf(
+  { environment }: InstanceOptions,
+  registry: RegistryStateMachine,
+): UnhandledEffects {
+  const isLeader = (): boolean => registry.leaderSide.isLeading;
+  return new UnhandledEffects({ registry: registry.view, environment, isLeader });
 }
 
 function noticeOf(
@@ -190,12 +218,12 @@ function noticeOf(
 }
 
 function upgradesOf(
-  { options, hooks }: InstanceOptions,
+  { resolved, hooks }: InstanceOptions,
   registry: RegistryStateMachine,
   sharers: StoreSharers | undefined,
 ): NodeOptions['service'] {
   const stage = stageOf(hooks);
-  const { levelDelayMs } = options.settings ?? {};
+  const { levelDelayMs } = resolved.chosenSettings;
   return stage && serviceUpgrades(registry, { stage, levelDelayMs, sharers });
 }
 
@@ -233,6 +261,7 @@ function transportOf(
       return service().serveClient(connection);
     },
     onHttp: hooks.onHttp,
+    portKey: hooks.portKey,
     acceptor: hooks.replica?.acceptor,
   });
 }
@@ -282,4 +311,21 @@ function registryOf({ resolved, environment, hooks }: InstanceOptions): {
   registry.leaderSide.leases.downtime = hooks.downtime;
   registry.leaderSide.leases.offlineRenewals = hooks.offlineRenewals;
   return { registry, activity: observer };
+}
+
+function beginningOf({
+  hooks,
+  resolved,
+}: InstanceOptions): Pick<
+  NodeOptions,
+  'beginsAlone' | 'beginsAtDate' | 'checkOrigin' | 'checkStoredKind' | 'protection'
+> {
+  return {
+    beginsAlone: resolved.peers.size === 1,
+    // A store in memory is for tests and examples, which expect small revisions.
+    beginsAtDate: hooks.store.kind !== 'memory',
+    checkOrigin: hooks.checkOrigin,
+    checkStoredKind: rejectingStartOn('own-machine'),
+    protection: resolved.protection,
+  };
 }

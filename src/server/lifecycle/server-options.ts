@@ -9,6 +9,7 @@ import {
   type NodeId,
   type NodeOptions,
   type NodeSettings,
+  type PortProtection,
 } from '../../node/index.ts';
 import {
   addressSchema,
@@ -29,6 +30,7 @@ import {
 } from '../../wire/index.ts';
 import { fitInCommand } from '../requests/command-size.ts';
 import { checkMachines, type MachineSource } from './machine-options.ts';
+import { protectionOf, type PortOptions } from './port-protection.ts';
 import { givenSettings, settingSchema } from './setting-schema.ts';
 import { DEFAULT_SERVICE_LIMITS, SERVICE_LIMIT_TABLE, type ServiceLimits } from '../limits.ts';
 
@@ -49,7 +51,8 @@ export interface ServerTls {
    * - `id`: a certificate that contains the node's id, as common name or DNS name. The default if
    *   this node's own certificate contains its id.
    * - `address`: a certificate that contains the host of the node's address in the membership.
-   * - `any`: every certificate, including those of clients. The default otherwise; `status` warns.
+   *   The default otherwise.
+   * - `any`: every certificate, including those of clients.
    *
    * A certificate with the same names as this node's own is accepted too, unless this node has a
    * `joinToken`.
@@ -139,20 +142,32 @@ export interface ServerOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Valid options with all defaults filled in. */
-export interface ResolvedOptions {
+/** The options that name a node and its peers. */
+export type AddressOptions = Pick<ServerOptions, 'id' | 'listen' | 'advertise' | 'peers'>;
+
+export interface NodeAddress {
   readonly id: NodeId;
   readonly listen: HostAndPort;
   readonly address: string;
   readonly peers: ReadonlyMap<NodeId, string>;
+}
+
+/** Valid options with all defaults filled in. */
+export interface ResolvedOptions extends NodeAddress {
   readonly routes: ReadonlyMap<string, string>;
   readonly clusterName: string;
   readonly settings: NodeSettings;
+  /** Those that the program has chosen. Some defaults follow from the store or the memory. */
+  readonly chosenSettings: Partial<NodeSettings>;
   readonly limits: Partial<RegistryLimits>;
   readonly serviceLimits: ServiceLimits;
   readonly holdLevel: boolean;
   readonly skipEntries: readonly string[];
   readonly machines: readonly MachineSource[];
+  readonly tls: ServerTls | undefined;
+  readonly protection: PortProtection;
+  readonly audit: string | undefined;
+  readonly environment: Environment | undefined;
 }
 
 export const DEFAULT_CLUSTER_NAME = 'holdfast';
@@ -163,10 +178,6 @@ const MAX_CLUSTER_NAME = 64;
  */
 const MAX_SKIP_ENTRIES = 32;
 
-const callable = z.custom<() => unknown>(
-  (value) => typeof value === 'function',
-  'this method is missing: the store must be a LogStore, for instance new FileLogStore({ path })',
-);
 const NO_SKIP_TOKEN =
   'a skip token looks like 1207-0-9f3a61c4: copy all of it from the error that stopped the node';
 const skipEntriesSchema = z
@@ -184,10 +195,6 @@ const serverOptions = z.object({
     .min(1, 'a cluster name must not be empty')
     .max(MAX_CLUSTER_NAME, `a cluster name must have at most ${MAX_CLUSTER_NAME} characters`)
     .optional(),
-  store: z.looseObject(
-    { open: callable, write: callable },
-    'a store must be a LogStore, for instance new FileLogStore({ path })',
-  ),
   settings: settingSchema(NODE_SETTING_TABLE).optional(),
   serviceLimits: settingSchema(SERVICE_LIMIT_TABLE).optional(),
   holdLevel: z.boolean().optional(),
@@ -221,24 +228,24 @@ const serverOptions = z.object({
  * Validates the options and fills in defaults. Throws `HoldfastError` `invalid-argument`, which
  * lists the violated rules.
  */
-export function resolveOptions(options: ServerOptions): ResolvedOptions {
+export function resolveOptions(
+  options: Omit<ServerOptions, 'store'> & PortOptions,
+): ResolvedOptions {
   const parsed = serverOptions.safeParse(options, plainRules);
   if (!parsed.success) throw invalid(describeIssues(parsed.error));
-  const peers = new Map(Object.entries(options.peers)) as Map<NodeId, string>;
-  const id = options.id as NodeId;
-  const settings = checkSettings({ ...defaultSettings, ...givenSettings(options.settings) });
+  const chosenSettings = givenSettings(options.settings);
+  const settings = checkSettings({ ...defaultSettings, ...chosenSettings });
   const { historyRevisions } = checkLimits(options.limits, settings);
-  const listen = parseAddress(options.listen);
-  const address = ownAddress(options, listen, peers.get(id));
-  checkPeers(peers, id, listen);
   return {
-    id,
-    listen,
-    address,
-    peers,
+    ...resolveAddress(options),
     routes: new Map(Object.entries(options.routes ?? {})),
     clusterName: options.clusterName ?? DEFAULT_CLUSTER_NAME,
     settings,
+    chosenSettings,
+    tls: options.tls,
+    protection: protectionOf(options),
+    audit: options.audit,
+    environment: options.environment,
     limits: options.limits ?? {},
     holdLevel: options.holdLevel === true,
     skipEntries: [...(options.skipEntries ?? [])],
@@ -251,6 +258,16 @@ export function resolveOptions(options: ServerOptions): ResolvedOptions {
       ...givenSettings(options.serviceLimits),
     },
   };
+}
+
+/** @throws HoldfastError `invalid-argument` if the addresses contradict each other */
+export function resolveAddress(options: AddressOptions): NodeAddress {
+  const peers = new Map(Object.entries(options.peers)) as Map<NodeId, string>;
+  const id = options.id as NodeId;
+  const listen = parseAddress(options.listen);
+  const address = ownAddress(options, listen, peers.get(id));
+  checkPeers(peers, id, listen);
+  return { id, listen, address, peers };
 }
 
 /** Checks the option `skipEntries` alone, for a replay without a node. */
@@ -273,7 +290,7 @@ export function withPort(options: ResolvedOptions, port: number): ResolvedOption
 }
 
 function ownAddress(
-  options: ServerOptions,
+  options: AddressOptions,
   listen: HostAndPort,
   named: string | undefined,
 ): string {
@@ -333,7 +350,7 @@ function checkSettings(settings: NodeSettings): NodeSettings {
   return { ...settings, tickMs: Math.min(tickMs, electionTimeoutMs / 4) };
 }
 
-function checkLimits(
+export function checkLimits(
   given: Partial<RegistryLimits> | undefined,
   settings: NodeSettings,
 ): RegistryLimits {

@@ -37,7 +37,7 @@ export class StoreSharers {
 
   connected(connection: ClientConnection): void {
     const { hello, socket } = connection;
-    if ((hello.newestLevel ?? 0) >= NEWEST_LEVEL || socket.destroyed) return;
+    if (hello.newestLevel >= NEWEST_LEVEL || socket.destroyed) return;
     this.#older.set(connection, describeClient(clientAt(connection)));
     socket.once('close', () => this.#older.delete(connection));
   }

@@ -2,19 +2,15 @@
 import { oneLine } from '../../base/index.ts';
 import { clearTimeout, printToStderr, setTimeout } from '../../system/index.ts';
 import type { NodeLogger, NodeId } from '../../node/index.ts';
-import type { ServerOptions } from './server-options.ts';
+import type { ResolvedOptions } from './server-options.ts';
 
 const WARN_AFTER_MS = 5_000;
 
 export class StartLog {
   #timer: NodeJS.Timeout | undefined = undefined;
 
-  constructor(
-    id: NodeId,
-    kept: NodeLogger,
-    { log, environment }: Pick<ServerOptions, 'log' | 'environment'>,
-  ) {
-    if (log !== undefined || environment !== undefined) return;
+  constructor({ id, environment }: ResolvedOptions, kept: NodeLogger) {
+    if (kept.isRedirected || environment !== undefined) return;
     this.#timer = setTimeout(() => warnOfSlowStart(id, kept), WARN_AFTER_MS);
   }
 

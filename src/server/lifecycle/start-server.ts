@@ -3,7 +3,6 @@ import { createServer } from 'node:net';
 import type { HoldfastError } from '../../base/index.ts';
 import { onAbort, dateNow } from '../../system/index.ts';
 import {
-  NodeLogger,
   systemEnvironment,
   type Environment,
   type NodeId,
@@ -23,12 +22,7 @@ import {
   type ServerHooks,
   type ServerInstance,
 } from './server-instance.ts';
-import {
-  resolveOptions,
-  withPort,
-  type ResolvedOptions,
-  type ServerOptions,
-} from './server-options.ts';
+import { withPort, type ResolvedOptions } from './server-options.ts';
 
 /**
  * A running node of the locking registry. A reinstall replaces `node`, `service` and `registry`.
@@ -51,41 +45,40 @@ export interface RunningServer extends AsyncDisposable {
  * Starts a node and serves its registry. Resolves when the node takes part in its cluster. A
  * bootstrap waits for all initial members. Rejects with `HoldfastError`:
  *
- * - `invalid-argument` for invalid options,
  * - `data-directory`, `data-in-use`, `corrupt-data` when the store cannot be opened,
  * - `address-in-use` when another process listens on the address,
  * - `configuration-mismatch` when peers or the stored membership disagree with the options,
  * - `aborted` when `signal` was aborted.
  */
 export async function startServer(
-  options: ServerOptions,
-  hooks: ServerHooks = {},
+  options: ResolvedOptions,
+  hooks: ServerHooks,
 ): Promise<RunningServer> {
-  checkNotAborted(options.signal);
-  const resolved = await resolvePort(resolveOptions(options));
-  checkNotAborted(options.signal);
-  const log = hooks.log ?? new NodeLogger(options);
+  const { log, signal } = hooks;
+  checkNotAborted(signal);
+  const resolved = await resolvePort(options);
+  checkNotAborted(signal);
   const environment = options.environment ?? hooks.environment ?? systemEnvironment(log);
   const { audit: path } = options;
   const audit = path === undefined ? undefined : await AuditFile.open(path, environment);
   let server: Server;
   try {
     // The constructor may throw, since it calls the `state` function of the user's state machines.
-    server = new Server(options, resolved, { ...hooks, environment, audit });
+    server = new Server(resolved, { ...hooks, environment, audit });
   } catch (error) {
     await audit?.close();
     throw error;
   }
   // Explain a slow start only for a node with fixed peers: a replica logs its own reasons for not
   // being ready.
-  const startLog = hooks.replica ? undefined : new StartLog(resolved.id, log, options);
+  const startLog = hooks.replica ? undefined : new StartLog(resolved, log);
   const abort = (): void => void server.stop();
-  const ignoreAbort = onAbort(options.signal, abort);
+  const ignoreAbort = onAbort(signal, abort);
   try {
     await server.start();
   } catch (error) {
     await server.stop();
-    throw startError(error, options.signal);
+    throw startError(error, signal);
   } finally {
     startLog?.end();
     ignoreAbort();
@@ -101,7 +94,6 @@ interface ServerContext extends ServerHooks {
 class Server implements RunningServer {
   readonly address: string;
   readonly stopped: Promise<HoldfastError | undefined>;
-  readonly #options: ServerOptions;
   readonly #resolved: ResolvedOptions;
   readonly #environment: Environment;
   readonly #hooks: ServerHooks;
@@ -114,16 +106,11 @@ class Server implements RunningServer {
   #restartingEmpty: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | undefined;
 
-  constructor(
-    options: ServerOptions,
-    resolved: ResolvedOptions,
-    { environment, audit, ...hooks }: ServerContext,
-  ) {
+  constructor(resolved: ResolvedOptions, { environment, audit, ...hooks }: ServerContext) {
     this.address = resolved.address;
     this.stopped = new Promise((resolve) => {
       this.#ended = resolve;
     });
-    this.#options = options;
     this.#resolved = resolved;
     this.#environment = environment;
     this.#hooks = hooks;
@@ -210,7 +197,7 @@ class Server implements RunningServer {
    * bootstraps a cluster, and joins only its former one.
    */
   async #reinstall(): Promise<void> {
-    await this.#options.store.destroy();
+    await this.#hooks.store.destroy();
     if (this.#stopping !== undefined) return;
     this.#environment.log(
       'info',
@@ -231,7 +218,6 @@ class Server implements RunningServer {
     previousLevel?: number,
   ): ServerInstance {
     return assembleInstance({
-      options: this.#options,
       resolved: this.#resolved,
       environment: this.#environment,
       peers,

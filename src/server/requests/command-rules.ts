@@ -6,6 +6,7 @@ import {
   MAX_BATCH_BYTES,
   MAX_PART_BYTES,
   rightsChangeIn,
+  ROOT,
 } from '../../registry/index.ts';
 import type { RegistryLimits, useOfCommand } from '../../registry/index.ts';
 import { fitInCommand } from './command-size.ts';
@@ -61,13 +62,13 @@ function changedLimits(bytes: Uint8Array): Partial<RegistryLimits> | undefined {
  * checks them. `reachable` is the level to which the leader would raise the cluster for it.
  */
 export function checkForLog(
-  { registry, stateMachine, keepsAccessOpen }: HandlerContext,
+  { registry, stateMachine, checkNoWayIn }: HandlerContext,
   bytes: Uint8Array,
   reachable = 0,
 ): HoldfastError | undefined {
-  if (keepsAccessOpen === true && registry.rights.isOpen && rightsChangeIn(bytes) === 'guests') {
-    return needsCertificates();
-  }
+  const isClosing = registry.rights.isOpen && enablesAuthentication(bytes);
+  const wayIn = isClosing ? checkNoWayIn?.() : undefined;
+  if (wayIn !== undefined) return wayIn;
   const needed = levelForCommand(bytes);
   if (needed > registry.level && needed > reachable)
     return new HoldfastError('invalid-command', needsLevel(needed, registry.level));
@@ -77,9 +78,8 @@ export function checkForLog(
     : errorOfRejection(rejection);
 }
 
-function needsCertificates(): HoldfastError {
-  const rule =
-    'without certificates, anyone who reaches a replica can join the cluster and read all data';
-  const remedy = 'first deploy the replicas with a secret, or with tls.cert, tls.key and tls.ca';
-  return new HoldfastError('invalid-argument', `${rule}: ${remedy}`);
+function enablesAuthentication(bytes: Uint8Array): boolean {
+  if (rightsChangeIn(bytes) !== 'guests') return false;
+  const command = readCommand(bytes)?.command;
+  return command?.type === 'setGuest' && !command.roles.includes(ROOT.id);
 }

@@ -13,10 +13,7 @@ export interface ConnectedClient {
   readonly failsOver?: boolean;
   /** For changes made through the live page: the browser's IP address. */
   readonly pageAt?: string;
-  /**
-   * The client's program name, host and pid. Undefined for clients of earlier releases, which do
-   * not send them, and for gateway clients.
-   */
+  /** The client's program name, host and pid; undefined if it sends none, as gateway clients. */
   readonly program: ClientProgram | undefined;
   /** The software of a gateway client, for example `etcd client grpc-go/1.60.1`. */
   readonly software?: string;
@@ -29,11 +26,6 @@ export interface ConnectedClient {
   readonly user?: string | undefined;
   /** Whether one of the user's roles requires reads to be audited. */
   readonly auditsReads?: boolean;
-  /**
-   * Whether the client is older than release 0.4.0, and so cannot decode the structured fields of
-   * the registry's errors.
-   */
-  readonly lacksErrorFields?: boolean;
 }
 
 const NAME_IN_PROCESS = 'the program of this node';
@@ -45,8 +37,7 @@ export const CLIENT_IN_PROCESS: ConnectedClient = {
 };
 
 export function clientAt({ socket, hello }: ClientConnection): ConnectedClient {
-  const client = clientOn(socket, hello.program);
-  return hello.readsErrorFields === true ? client : { ...client, lacksErrorFields: true };
+  return clientOn(socket, hello.program);
 }
 
 /** Describes the client on a socket. `program` is undefined if the client does not send it. */

@@ -1,7 +1,7 @@
 import type { Consistency } from '../../base/index.ts';
 import type { OwnState } from '../../node/index.ts';
 import type { DirectReads } from '../../protocol/index.ts';
-import { denialIn, type ByteString } from '../../registry/index.ts';
+import { denialIn, type ByteString, type Revision } from '../../registry/index.ts';
 import type { ClientScope } from './handler-context.ts';
 
 /** An encoded get has fewer bytes than this besides its key. */
@@ -20,17 +20,25 @@ export class DirectQueries implements DirectReads {
     this.#isAccepting = isAccepting;
   }
 
+  get revision(): number {
+    return this.#scope.context.registry.revision;
+  }
+
   suits(consistency: Consistency, minRevision: number): boolean {
     const { registry } = this.#scope.context;
     if (consistency === 'local' && registry.revision < minRevision) return false;
     return registry.divergence === undefined && this.#servingState()?.suits(consistency) === true;
   }
 
-  get(key: ByteString, consistency: Consistency): ReturnType<DirectReads['get']> {
+  get(
+    key: ByteString,
+    consistency: Consistency,
+    revision: Revision,
+  ): ReturnType<DirectReads['get']> {
     const { context, ends } = this.#scope;
     const state = this.#admit(key.length + GET_OVERHEAD_BYTES, consistency);
     if (state === undefined) return undefined;
-    const response = context.stateMachine.peek(key, ends.login);
+    const response = context.stateMachine.peek(key, ends.login, revision);
     if (response !== undefined) state.countRead();
     return response;
   }

@@ -73,11 +73,8 @@ export interface HandlerContext {
   named(client: ConnectedClient, login: number): ConnectedClient;
   /** Returns the node's status, filtered by the login's permissions. */
   statusReport(login: number): StatusReport;
-  /**
-   * Whether commands that enable authentication are rejected. True for a replica without
-   * certificates, whose own registry client is a guest.
-   */
-  readonly keepsAccessOpen?: boolean;
+  /** Returns the error for a command that enables authentication, if this node rejects those. */
+  readonly checkNoWayIn?: () => HoldfastError | undefined;
   readonly maintain: Maintain;
   /** Serves diagnostic requests; undefined if the node offers none. */
   readonly diagnose: Diagnose | undefined;

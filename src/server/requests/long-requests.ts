@@ -138,7 +138,7 @@ export class LongRequests {
         // Opening the backup sends a response, which may have closed the connection.
         if (!this.#ends.isOpen(request.id, open)) this.drop(open);
       },
-      { ...callOptions(request.timeoutMs), isBackup: true },
+      { ...callOptions(request.timeoutMs), isAsIs: true },
     );
   }
 

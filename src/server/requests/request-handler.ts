@@ -20,7 +20,6 @@ import { describeClient, type ConnectedClient } from './connected-client.ts';
 import { DirectQueries } from './direct-queries.ts';
 import type { HandlerContext, RequestEnds, RequestOf, ResponseSink } from './handler-context.ts';
 import { LongRequests } from './long-requests.ts';
-import { withoutErrorFields } from './older-clients.ts';
 import { isWatch, openRequest, type OpenRequest } from './open-request.ts';
 import { operatorAction } from './operator-actions.ts';
 import { Proposals } from './proposals.ts';
@@ -269,8 +268,7 @@ export class RequestHandler implements RequestEnds {
   finish(response: Response): void {
     const open = this.#settle(response.id);
     if (open !== undefined) this.#context.ended(open, response, this.#client);
-    const isOlder = this.#sink.client.lacksErrorFields === true;
-    this.#sink.send(isOlder ? withoutErrorFields(open, response) : response);
+    this.#sink.send(response);
   }
 
   get #client(): ConnectedClient {

@@ -9,7 +9,7 @@ import {
 } from '../../base/index.ts';
 import type { CallOptions, MembershipChange, NodeId, ReadOptions } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
-import { isQuickQuery, isTreeQuery } from '../../registry/index.ts';
+import { isQuickQuery, isRightsQuery, isTreeQuery } from '../../registry/index.ts';
 
 /**
  * Whether the watch depends on the keys under which lock queue entries are stored: it watches one
@@ -59,6 +59,10 @@ export function queryOptions({
   query,
 }: Extract<Request, { type: 'query' }>): ReadOptions {
   const isQuick = isQuickQuery(query);
+  // Operators need these in any outage. `RightsRecovery` keeps old permissions from being served.
+  if (!isQuick && (isTreeQuery(query) || isRightsQuery(query))) {
+    return { ...callOptions(timeoutMs), isAsIs: true };
+  }
   // Two literals instead of a spread: this runs for every get, and a spread would take longer than
   // the key lookup.
   return timeoutMs === 0 ? { isQuick } : { timeoutMs, isQuick };

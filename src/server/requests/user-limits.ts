@@ -159,7 +159,6 @@ export class UserLimiter {
     if (waitMs === 0) return undefined;
     const limitText = `${writesPerSecond} writes a second, the limit (writesPerSecond)`;
     const fields = { ...limitFields('writesPerSecond', writesPerSecond), retryAfterMs: waitMs };
-    // Clients of release 0.3.0 read the wait from the end of this message.
     return overloaded(
       `${this.#nameOf(share.id)} has made ${limitText}: try again in ${waitMs} ms`,
       fields,

@@ -19,17 +19,17 @@ export function acceptClient(
   if ('reason' in checked) {
     rejectInbound(introduction, checked, `rejected a client from ${remote}: ${checked.reason}`);
   } else {
-    onClient?.({ socket, hello: checked, version: hello.version, decoder });
+    onClient?.({ socket, hello: checked, decoder });
   }
 }
 
 function checkHello(
-  { payload, version }: Hello,
+  { payload }: Hello,
   clusterName: string,
   servesClients: boolean,
 ): ClientHello | Rejection {
   try {
-    const hello = decodeClientHello(payload, version);
+    const hello = decodeClientHello(payload);
     if (!servesClients) return { code: 'invalid-argument', reason: NO_CLIENTS };
     return checkClient(hello, clusterName) ?? hello;
   } catch (error) {

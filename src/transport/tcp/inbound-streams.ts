@@ -64,7 +64,7 @@ export class InboundStreams {
     const { handlers } = this.#options;
     let peer: PeerIdentity;
     try {
-      peer = decodeIdentity(hello.payload, hello.version);
+      peer = decodeIdentity(hello.payload);
     } catch (error) {
       if (!(error instanceof MalformedBytesError)) throw error;
       const reason = `malformed peer identity: ${error.message}`;
@@ -101,7 +101,7 @@ export class InboundStreams {
     const own = handlers.identity(peer.id);
     notices.forget(`peer ${peer.id}`);
     connectionOf(socket).admitPeer();
-    acceptHello(socket, hello, encodeIdentity(own, hello.version));
+    acceptHello(socket, hello, encodeIdentity(own));
     this.#receive(introduction, peer, own);
     if (hello.streamKind === 'peer') handlers.peerSeen(peer);
   }
@@ -127,7 +127,7 @@ export class InboundStreams {
     present.livenessCheck.ask(limits.handshakeTimeoutMs / 2, (liveness) => {
       if (introduction.socket.destroyed) return;
       if (liveness !== undefined) {
-        const asked = { ...present.peer, start: { ...present.peer.start!, ...liveness } };
+        const asked = { ...present.peer, start: { ...present.peer.start, ...liveness } };
         if (handlers.staysConnected(asked, peer)) {
           this.#rejectPeer(introduction, peer, duplicateNodeRejection(peer));
           return;
@@ -155,7 +155,6 @@ export class InboundStreams {
 
   #receive(introduction: Introduction, peer: PeerIdentity, own: PeerIdentity): void {
     const { socket, hello, decoder, remote } = introduction;
-    const { version } = hello;
     const { environment, limits, handlers } = this.#options;
     const name = streamName(hello.streamKind, peer);
     const livenessCheck = new LivenessCheck(
@@ -181,7 +180,7 @@ export class InboundStreams {
       frame: (frame) => {
         respond();
         if (frame.kind === FrameKind.pong) livenessCheck.onResponse(frame.head);
-        else this.#handle(frame, peer, { from: peer.id, to: own.id, version });
+        else this.#handle(frame, peer, { from: peer.id, to: own.id });
       },
       partial: () => {
         respond();

@@ -1,7 +1,9 @@
 import type { Socket } from 'node:net';
 import { Port, type ConnectionTracker, type TrackedConnection } from '../../connections/index.ts';
 import {
+  acceptKey,
   certificateFault,
+  hasShownKey,
   isOfSecret,
   mayBeHttp,
   readHello,
@@ -24,6 +26,8 @@ export interface ListenerOptions {
   readonly introduced: (introduction: Introduction) => void;
   /** Receives connections that speak HTTP; without it they are closed. */
   readonly http: HttpHandler | undefined;
+  /** See `TcpTransportOptions`. */
+  readonly portKey?: string | undefined;
   readonly notice: (line: string) => void;
 }
 
@@ -36,6 +40,10 @@ const FIRST_BYTES_MS = 500;
 const BROWSER_REMEDY =
   'Install a client certificate in the browser, or open the page on the machine of the node, ' +
   'at an address that `serve --http http://127.0.0.1:PORT` opens.';
+
+const NEEDS_KEY =
+  'this service admits only processes that read its data directory: run as its user, with its ' +
+  'HOLDFAST_DATA and without endpoints. For other clients, give it and them HOLDFAST_SECRET';
 
 /** Words a rejected certificate for its owner, for the log, and for a browser. */
 function rejectionTexts(
@@ -113,8 +121,10 @@ export class Listener implements Acceptor {
 
   #accepted(connection: TrackedConnection): void {
     const fault = this.#faultOf(connection.socket);
-    if (fault === undefined) this.#readHello(connection);
-    else this.#rejectCertificate(connection, fault);
+    const { portKey } = this.#options;
+    if (fault !== undefined) this.#rejectCertificate(connection, fault);
+    else if (portKey === undefined) this.#readHello(connection);
+    else acceptKey(connection.socket, portKey, () => this.#readHello(connection));
   }
 
   /**
@@ -151,14 +161,20 @@ export class Listener implements Acceptor {
   }
 
   #readHello(connection: TrackedConnection): void {
-    const { introduced, http } = this.#options;
+    const { introduced, http, portKey } = this.#options;
     const { socket, host: remote } = connection;
     readHello(socket, { http: http && ((): void => http(socket)) }, (result) => {
       if (result.type === 'failed') return failHello(connection, result.error, result.silent);
+      if (portKey !== undefined && !hasShownKey(socket)) return rejectOutsider(connection);
       connection.introduced();
       introduced({ socket, hello: result.hello, decoder: result.decoder, remote });
     });
   }
+}
+
+function rejectOutsider(connection: TrackedConnection): void {
+  connection.reject(`closed a connection from ${connection.host}: ${NEEDS_KEY}`);
+  rejectHello(connection.socket, UNKNOWN_HELLO, { code: 'wrong-certificate', reason: NEEDS_KEY });
 }
 
 function failHello(connection: TrackedConnection, error: WireError, isSilent: boolean): void {

@@ -17,12 +17,14 @@ import {
   failureText,
   FIRST_FREE_KIND,
   isStaleAddress,
+  isTooOld,
   MAY_NEED_SECRET,
   offerHello,
   PROTOCOL_VERSION,
   randomAttempt,
   receiveFrames,
   showsSameNames,
+  tooOld,
   type Rejection,
 } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
@@ -96,11 +98,23 @@ export class OfferServer {
         // A replica reads each response before it sends the next offer. If the previous response is
         // still unsent, the sender breaks that rule, so disconnect it.
         if (socket.writableLength > 0) socket.destroy();
-        else socket.write(frameOf(this.#respond(decodeOffer(head))));
+        else socket.write(frameOf(this.#responseTo(decodeOffer(head))));
       },
       violated: (reason) => connectionOf(socket).cut('protocol', reason),
       closed: () => (this.#streams -= 1),
     });
+  }
+
+  /**
+   * Only an offer names the release, so a replica that is too old is rejected in its placement. It
+   * counts as leaving, and so gets no role. It still learns of the cluster, and begins no second.
+   */
+  #responseTo(offer: Offer): OfferResponse {
+    if (!isTooOld(offer.release)) return this.#respond(offer);
+    const response = this.#respond({ ...offer, state: 'leaving' });
+    if (response.placement === undefined) return response;
+    const lacks = tooOld('it', offer.release).reason;
+    return { ...response, placement: { ...response.placement, lacks, lacksMemory: false } };
   }
 
   #check({ socket, hello }: Introduction): Rejection | undefined {
@@ -225,7 +239,7 @@ class OutboundOffers {
       if (result.type === 'refused') {
         return this.end(result.reason, { isRejected: true, ...REJECTIONS[result.code] });
       }
-      // A close counts as a rejection: releases before 0.4.0 close a stream of an unknown kind.
+      // A close counts as a rejection, since a process with other TLS settings may run there.
       if (result.type === 'failed') {
         if (result.error.rule === 'handshake-timeout') handshakes.took(this.#address, timeoutMs);
         const isClosed = result.error.rule === 'closed';

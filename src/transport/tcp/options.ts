@@ -107,8 +107,6 @@ export type PeerCertificates = 'id' | 'address' | 'any';
 export interface ClientConnection {
   readonly socket: Socket;
   readonly hello: ClientHello;
-  /** The version of the protocol that the connection was opened with. */
-  readonly version: number;
   /** The connection's decoder, which may already hold frames. Pass it to `receiveFrames`. */
   readonly decoder: FrameDecoder;
 }
@@ -152,4 +150,6 @@ export interface TcpTransportOptions {
    * the transport.
    */
   readonly onHttp?: HttpHandler | undefined;
+  /** With it, a connection that does not begin with this key can only speak HTTP. */
+  readonly portKey?: string | undefined;
 }

@@ -13,7 +13,6 @@ import {
   FrameWriter,
   MAY_NEED_SECRET,
   offerHello,
-  otherVersion,
   PROTOCOL_VERSION,
   receiveFrames,
   type FrameDecoder,
@@ -64,13 +63,7 @@ type State =
   | { readonly type: 'stopped' }
   | { readonly type: 'waiting'; readonly cancelTimer: () => void }
   | { readonly type: 'dialing'; readonly socket: Socket; readonly cancelTimer: () => void }
-  | {
-      readonly type: 'open';
-      readonly socket: Socket;
-      readonly writer: FrameWriter;
-      /** The protocol version of this connection. */
-      readonly version: number;
-    };
+  | { readonly type: 'open'; readonly socket: Socket; readonly writer: FrameWriter };
 
 /**
  * The connection over which this node sends to one peer. It reconnects whenever it breaks.
@@ -193,7 +186,7 @@ export class OutboundStream {
     if (state.type !== 'open' || !this.#queue.admits(state.writer.queuedBytes)) return;
     const { limits, handlers, id } = this.#options;
     this.#isUsed = true;
-    const bytes = encodePeerMessage(state.writer, message, state.version);
+    const bytes = encodePeerMessage(state.writer, message);
     if (bytes > 0) return handlers.transferred?.('sentBytes', id, bytes);
     this.#notice.log(
       `${this.#name()}: dropped a message (${message.type}) longer than ` +
@@ -227,17 +220,13 @@ export class OutboundStream {
     this.#queue.reset();
   }
 
-  /**
-   * Connects to the peer, and offers protocol versions up to `version`. Each reconnect starts with
-   * the newest again, since the peer may have been upgraded.
-   */
-  #dial(version: number = PROTOCOL_VERSION): void {
+  #dial(): void {
     const { environment, limits, address, tls } = this.#options;
     let socket: Socket;
     let offered = false;
     const connected = (): void => {
       offered = true;
-      this.#offer(socket, version);
+      this.#offer(socket);
     };
     try {
       socket = dial(address, tls, connected, this.#failures);
@@ -269,7 +258,7 @@ export class OutboundStream {
     return this.#state.type === 'open' && this.#state.socket === socket;
   }
 
-  #offer(socket: Socket, version: number): void {
+  #offer(socket: Socket): void {
     const state = this.#state;
     if (state.type !== 'dialing' || state.socket !== socket) return;
     state.cancelTimer();
@@ -277,8 +266,8 @@ export class OutboundStream {
     this.#isOutdated = false;
     const hello = {
       streamKind,
-      version,
-      payload: encodeIdentity(handlers.identity(id), version),
+      version: PROTOCOL_VERSION,
+      payload: encodeIdentity(handlers.identity(id)),
     };
     const handshake = {
       timeoutMs: this.#handshakes.ms(address),
@@ -287,17 +276,12 @@ export class OutboundStream {
     offerHello(socket, hello, handshake, (result) => {
       if (result.type === 'failed' && result.error.rule === 'handshake-timeout')
         this.#handshakes.took(address, handshake.timeoutMs);
-      if (this.#isDialing(socket)) this.#onResponse(socket, result, version);
+      if (this.#isDialing(socket)) this.#onResponse(socket, result);
     });
   }
 
-  #onResponse(socket: Socket, result: HelloResult, offered: number): void {
+  #onResponse(socket: Socket, result: HelloResult): void {
     const { limits } = this.#options;
-    const other = otherVersion(offered, result);
-    if (other !== undefined) {
-      this.#dial(other);
-      return;
-    }
     if (result.type === 'failed') {
       const isPlain = result.error.rule === 'closed' && this.#options.tls === undefined;
       this.#retryLater(result.error.message + (isPlain ? MAY_NEED_SECRET : ''));
@@ -308,23 +292,22 @@ export class OutboundStream {
       this.#options.handlers.refused(result);
       return;
     }
-    const verdict = this.#verify(socket, result.payload, result.version);
+    const verdict = this.#verify(socket, result.payload);
     if (verdict.type === 'refused') {
       socket.on('error', () => undefined).destroy();
       this.#retryLater(`rejected by this node: ${verdict.reason}`, limits.rejectedRetryMs);
       return;
     }
-    this.#open(socket, result, verdict.peer);
+    this.#open(socket, result.decoder, verdict.peer);
   }
 
   #verify(
     socket: Socket,
     payload: Uint8Array,
-    version: number,
   ): { type: 'fits'; peer: PeerIdentity } | { type: 'refused'; reason: string } {
     const { id, address, handlers } = this.#options;
     try {
-      const peer = decodeIdentity(payload, version);
+      const peer = decodeIdentity(payload);
       const unproven = this.#options.verifier.check(peer, socket);
       if (unproven !== undefined) return { type: 'refused', reason: unproven.reason };
       const rejection = checkPeer({
@@ -343,14 +326,10 @@ export class OutboundStream {
     }
   }
 
-  #open(
-    socket: Socket,
-    { decoder, version }: { readonly decoder: FrameDecoder; readonly version: number },
-    peer: PeerIdentity,
-  ): void {
+  #open(socket: Socket, decoder: FrameDecoder, peer: PeerIdentity): void {
     const { maxFrameBytes } = this.#options.limits;
     const writer = new FrameWriter(socket, { maxFrameBytes });
-    this.#state = { type: 'open', socket, writer, version };
+    this.#state = { type: 'open', socket, writer };
     this.#wasOpen = false;
     this.#resetKeepalive();
     this.#notice.clear();
@@ -371,7 +350,7 @@ export class OutboundStream {
   #sendPong(question: Uint8Array): void {
     const state = this.#state;
     const { start } = this.#options.handlers.identity();
-    if (state.type !== 'open' || start === undefined) return;
+    if (state.type !== 'open') return;
     writeResponse(state.writer.begin(), question, start);
     state.writer.end(FrameKind.pong);
   }

@@ -25,6 +25,7 @@ import type { PeerCertificates } from './options.ts';
 /** The tolerated clock skew: a join token may be dated this far in the future. */
 const MAX_SKEW_MS = 300_000;
 const TO_ADMIT = 'a certificate with that name, or a valid token from `holdfast member token`';
+const TO_CHOOSE = '--peer-certificates chooses another rule';
 const TO_JOIN = 'see `holdfast member add` and `holdfast member token`';
 
 /** A connection to a peer. */
@@ -159,7 +160,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
       const wanted =
         this.#rule === 'id' ? `'${peer.id}'` : `the host of ${address ?? peer.address}`;
       const fault = `the certificate does not name ${wanted}, and ${token}`;
-      return rejection(`${fault}: give '${peer.id}' ${TO_ADMIT}`);
+      return rejection(`${fault}: give '${peer.id}' ${TO_ADMIT}. ${TO_CHOOSE}`);
     }
     const own = `'${this.#options.identity().id}'`;
     if (this.#isJoining) {

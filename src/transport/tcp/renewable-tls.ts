@@ -4,7 +4,6 @@ import { HoldfastError, messageOf, oneLine } from '../../base/index.ts';
 import { dateNow } from '../../system/index.ts';
 import {
   certificatesIn,
-  damageIn,
   expiryWarning,
   firstExpiry,
   type CertificateExpiry,
@@ -75,15 +74,12 @@ export class RenewableTls implements TlsOptions {
   readonly clientCertificates?: ClientCertificates;
   readonly #listeners = new Set<() => void>();
   #knownExpiry: CertificateExpiry | undefined;
-  /** The `ca` of the start as it was given, whose damage a renewal may repeat. */
-  readonly #firstCa: string | undefined;
   readonly #log: Log | undefined;
 
   constructor(tls: GivenTls, log?: Log) {
     this.#log = log;
     this.key = tls.key;
     this.cert = tls.cert;
-    this.#firstCa = tls.ca;
     Object.assign(this, tls, readTls(tls));
   }
 
@@ -147,7 +143,6 @@ export class RenewableTls implements TlsOptions {
     };
     const defects = [...found].filter(([kind]) => !isHarmless(kind));
     const fault =
-      (ca === this.#firstCa ? undefined : damageIn('ca', ca ?? '')) ??
       defects[0]?.[1] ??
       this.#faultOfNames(certificatesIn(this.cert)[0]!, certificatesIn(next.cert)[0]!, owner);
     if (fault !== undefined) throw new Error(fault);
@@ -200,7 +195,7 @@ export function provenTls(
 }
 
 function warn(log: Log | undefined, ca: string = '', defects: Iterable<string>): void {
-  for (const line of [damageIn('ca', ca), ignoredIn('ca', ca), widenedTrust(ca), ...defects]) {
+  for (const line of [ignoredIn('ca', ca), widenedTrust(ca), ...defects]) {
     if (line !== undefined) log?.write('warn', line);
   }
 }

@@ -97,6 +97,7 @@ export class TcpTransport implements Transport {
         tracker: this.#connections,
         introduced,
         http: onHttp,
+        portKey: this.#options.portKey,
         notice: (line) => this.#handlers?.notice(line),
       });
     this.#listener = listener;

@@ -71,7 +71,7 @@ function offer(
   // Send no store id, like an emptied node: an expired join token is accepted only for a known
   // store.
   const shown = { ...own, clusterName: TRIAL_NAME, storeId: '' };
-  const payload = encodeIdentity(shown, PROTOCOL_VERSION);
+  const payload = encodeIdentity(shown);
   const hello = { streamKind: 'peer', version: PROTOCOL_VERSION, payload } as const;
   const setTimer = environment.setTimer.bind(environment);
   offerHello(socket, hello, { timeoutMs: limits.handshakeTimeoutMs, setTimer }, done);

@@ -7,16 +7,7 @@ import type { Event, step } from '../../../src/client/locks/transitions.ts';
 import type { FencingToken } from '../../../src/registry/schema/index.ts';
 
 export const KINDS = ['lock', 'function', 'put', 'unlock', 'timer', 'cleanup'] as const;
-export const PLACES = [
-  'parked',
-  'asks',
-  'gaveUp',
-  'waits',
-  'holds',
-  'unlocks',
-  'failed',
-  'done',
-] as const;
+export const PLACES = ['parked', 'asks', 'gaveUp', 'waits', 'holds', 'unlocks', 'done'] as const;
 export const MESSAGES = [
   'none',
   'lock',
@@ -51,9 +42,8 @@ export interface World {
   isForeign: boolean;
   /** Whether that client relies on its token: the program has not unlocked it by name. */
   isLent: boolean;
-  /** The tokens that this client has released, and those whose last release failed, as bits. */
+  /** The tokens that this client has released, as bits. */
   released: number;
-  failed: number;
   callsLeft: number;
   faultsLeft: number;
 }
@@ -71,7 +61,6 @@ export function starts(callsLeft: number, faultsLeft: number): Record<string, Wo
     entry: EMPTY,
     actors: [],
     released: 0,
-    failed: 0,
     callsLeft,
     faultsLeft,
   };
@@ -132,7 +121,7 @@ export function check(w: World, isAtRest: boolean): void {
       must((fenceOf(entry)?.token ?? Infinity) <= token, 'a function stays fenced');
     }
     if (!isAtRest) continue;
-    must(at === 'holds' || at === 'failed', 'no call hangs');
+    must(at === 'holds', 'no call hangs');
     if (at === 'holds' && kind !== 'put' && !one.isAborted) {
       must(w.lock === token && entry.life === 'live', 'a loss aborts the signal');
     }
@@ -140,7 +129,7 @@ export function check(w: World, isAtRest: boolean): void {
   if (!isAtRest) return;
   const keeps = (one: Actor): boolean =>
     one.token === w.lock && (isActive(w, one) || (one.at === 'holds' && entry.life === 'closing'));
-  const isLeft = w.lock === 0 || w.isForeign || entry.life === 'lost' || has(w.failed, w.lock);
+  const isLeft = w.lock === 0 || w.isForeign || entry.life === 'lost';
   must(isLeft || actors.some(keeps), 'an unused entry is released');
   const isOver = actors.every((one) => one.kind === 'put' && has(one.unlocked, one.token));
   if (isOver && entry.life === 'live') must(entry.users.length === 0, 'nothing stays in memory');
@@ -198,7 +187,6 @@ export class Model {
 
   /** Feeds the request for a release. The call is over at once unless it has to send that. */
   #end(w: World, actor: Actor, event: Event): void {
-    w.failed &= ~(1 << actor.token);
     set(w, actor, { at: 'unlocks' });
     this.#feed(w, event);
     const { message } = w.actors.find(({ caller }) => caller === actor.caller)!;
@@ -235,12 +223,7 @@ export class Model {
     const { caller, kind, at, token, isAborted } = actor;
     const leave = (v: World): void => {
       set(v, actor, { at: 'done' });
-      this.#feed(
-        v,
-        at === 'holds' || at === 'failed'
-          ? { type: 'leave', caller, token }
-          : { type: 'leave', caller },
-      );
+      this.#feed(v, { type: 'leave', caller });
     };
     if (kind === 'timer') return move('timer', true, leave);
     if (at === 'parked' || at === 'waits')
@@ -257,8 +240,7 @@ export class Model {
         this.#feed(v, { type: 'promoted', caller });
       });
     }
-    if (at === 'failed') move('dispose', false, (v) => ((v.failed &= ~(1 << token)), leave(v)));
-    if ((at === 'holds' && kind !== 'put') || (at === 'failed' && kind === 'lock')) {
+    if (at === 'holds' && kind !== 'put') {
       move('end', false, (v) => this.#end(v, actor, { type: 'end', caller, kind, token }));
     }
   }
@@ -273,9 +255,8 @@ export class Model {
     move(`${message} fails`, false, (v) => {
       v.faultsLeft--;
       if (message === 'lock') return this.#receive(v, { ...actor, message: 'rejected' });
-      v.failed |= 1 << token;
-      set(v, actor, { at: kind === 'unlock' ? 'done' : 'failed', message: 'none' });
-      this.#feed(v, { type: 'failed', caller, token, mayArrive: false });
+      set(v, actor, { at: 'done' });
+      this.#feed(v, { type: 'failed', caller, token, isOurs: !v.isForeign });
     });
   }
 

@@ -58,8 +58,6 @@ export class FakeCluster {
   /** Decides each request's fate. */
   fateOf: (request: Request, node: FakeNode) => Fate = () => ({ type: 'served' });
   latencyMs: () => number = () => 1;
-  /** Replaces the leader's responses to lease queries. */
-  leaseResponse: Uint8Array | undefined = undefined;
 
   constructor(time: VirtualTime, addresses: readonly string[]) {
     this.time = time;
@@ -323,7 +321,7 @@ export class FakeChannel implements Channel {
         return { type: 'ok', id, payload: registry.query(request.query) };
       case 'leaderQuery': {
         const response = registry.leaderSide.query(request.query, time.now());
-        return { type: 'ok', id, payload: this.#cluster.leaseResponse ?? response };
+        return { type: 'ok', id, payload: response };
       }
       case 'status':
         return { type: 'status', id, status: this.#status() };

@@ -9,6 +9,11 @@ export interface Held {
   end(): Promise<unknown>;
 }
 
+/** Resolves to the options with which calls share the locks of the registry's own session. */
+export async function inOwnSession(registry: Registry): Promise<{ readonly session: number }> {
+  return { session: (await registry.put('own', '', { ephemeral: true })).session! };
+}
+
 /** Resolves when the function of `withLock` runs. That function ignores its signal until `end`. */
 export function running(registry: Registry, name: string, options: WithLockOptions): Promise<Held> {
   return new Promise((resolve, reject) => {
@@ -49,7 +54,7 @@ export const HOLDS_IN_SESSION: Record<string, TakeIn> = {
     return held(lock, () => lock.unlock());
   },
   put: async (registry, name, session) => {
-    const { lock } = await registry.put(name, 'v', { session, lock: true });
+    const { lock } = await registry.put(name, 'v', { session, lock: true, ephemeral: true });
     return held({ ...lock!, signal: undefined }, () => registry.unlock(name, lock!));
   },
 };

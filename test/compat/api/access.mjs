@@ -66,7 +66,7 @@ await check('users', async () => {
 
 await check('closed access', async () => {
   equal((await access.status(only)).isOpen, true);
-  await access.close({ guestRoles: [], ...only });
+  await access.enableAuth({ guestRoles: [], ...only });
   const guest = await as({});
   equal((await guest.access.whoami()).login, 'guest');
   await refused('not-logged-in', () => guest.get('team/a'));
@@ -113,7 +113,7 @@ await check('quotas, and open access', async () => {
   const [{ prefix, keys, bytes, maxKeys, maxBytes }] = await access.quotas(only);
   deepEqual([prefix, keys, bytes, maxKeys, maxBytes], ['few/', 1, 6, 1, 100]);
   await access.removeQuota('few/', only);
-  await access.open(only);
+  await access.disableAuth(only);
   await (await as({})).put('few/b', '1');
 });
 

@@ -54,8 +54,8 @@ for (const [where, registry] of registries) {
     ok(outcome.revision > first.modRevision);
     const [b, c, e, n, m, got, deleted, list, count, nested] = outcome.results;
     equal(b.text(), '7');
-    ok(b.expiresAt > 0);
-    equal(c.expiresAt, undefined);
+    ok(b.untilClusterTime > 0);
+    equal(c.untilClusterTime, undefined);
     equal(e.session, session.id);
     equal(n.text(), '40');
     equal(m.text(), '1');

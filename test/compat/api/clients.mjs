@@ -74,8 +74,8 @@ await check('connect and registry options', async () => {
     exactlyOnce: false,
     maxInFlight: 2,
   });
-  ok((await tuned.registry.put('opt/a', '1')).expiresAt > 0);
-  equal((await tuned.registry.put('opt/b', '1', { persist: true })).expiresAt, undefined);
+  ok((await tuned.registry.put('opt/a', '1')).untilClusterTime > 0);
+  equal((await tuned.registry.put('opt/b', '1', { persist: true })).untilClusterTime, undefined);
   equal((await tuned.registry.openSession()).ttlMs, 7000);
   const three = [1, 2, 3].map((one) => tuned.registry.get(`opt/${one}`));
   const settled = await Promise.allSettled(three);

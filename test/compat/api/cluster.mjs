@@ -176,7 +176,7 @@ await check('a node tells of itself', async () => {
     a.members().map(({ id, address, role }) => [id, address, role]),
     Object.entries(peers).map(([id, address]) => [id, address, 'voter']),
   );
-  ok((await b.registry.put('x', '1')).expiresAt > 0);
+  ok((await b.registry.put('x', '1')).untilClusterTime > 0);
   equal((await c.registry.get('x')).text(), '1');
   ok(
     lines.every(
@@ -310,7 +310,7 @@ await check('a backup is saved, inspected and restored', async () => {
   await refused('invalid-argument', () => saveBackup(a.backup(), file));
   await saveBackup(a.backup({ consistency: 'local' }), file, { force: true });
   const report = await inspectBackup(file);
-  has(report, 'clusterName clusterId node revision index time savedAt bytes keys sessions');
+  has(report, 'clusterName clusterId node revision index clusterTime savedAt bytes keys sessions');
   deepEqual([report.clusterName, report.node, report.bytes > 0], ['compat', 'a', true]);
   const store = new SqliteLogStore({ path: join(directory, 'restored.db') });
   const options = { id: 'r', peers: { r: restoredAt }, clusterName: 'new' };

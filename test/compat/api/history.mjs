@@ -14,7 +14,7 @@ for (const [where, registry] of registries) {
     const timeline = await registry.timeline({ consistency: 'local', ...only });
     has(timeline, 'now oldest newest knownAfter revisionAt dateOf');
     ok(timeline.newest.date <= timeline.now && timeline.oldest.revision <= first.modRevision);
-    ok(Math.abs(timeline.dateOf(first.time) - timeline.now) < 60_000);
+    ok(Math.abs(timeline.dateOf(first.clusterTime) - timeline.now) < 60_000);
     equal(await timeline.revisionAt(new Date(Date.now() + 1000)), timeline.newest.revision);
     const page = await registry.changes({ prefix: p, limit: 3, after: 0, ...only });
     has(page, 'revisions revision next knownAfter');
@@ -24,7 +24,7 @@ for (const [where, registry] of registries) {
     );
     const older = await registry.changes({ prefix: p, before: page.next });
     const [put] = older.revisions;
-    has(put, 'revision date time node session changes omitted');
+    has(put, 'revision date clusterTime node session changes omitted');
     has(put.changes[0], 'type cause key keyBytes record session token reason');
     equal(put.changes[0].record.text(), '1');
     const [author] = await registry.authors([first.modRevision], only);
@@ -41,6 +41,9 @@ for (const [where, registry] of registries) {
     const revision = await registry.revision();
     await lock.unlock();
     equal((await registry.lockQueue(`${p}held`, { revision }))[0].token, lock.token);
+    const holder = { name: `${p}held`, session: lock.session, token: lock.token };
+    const [date] = await registry.grantDates([holder], only);
+    ok(Math.abs(date - Date.now()) < 60_000);
     equal((await registry.locks({ prefix: p, revision })).locks.length, 1);
     equal((await registry.locks({ prefix: p })).locks.length, 0);
   });

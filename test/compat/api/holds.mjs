@@ -24,8 +24,8 @@ for (const [where, registry] of registries) {
 
   await check(`${where}: all puts with a lock are one hold`, async () => {
     const name = `${where}/put`;
-    await registry.put(name, '1', { lock: true });
-    await registry.unlock(name, (await registry.put(name, '2', { lock: true })).lock);
+    const { session } = (await registry.put(name, '1', { lock: true })).lock;
+    await registry.unlock(name, (await registry.put(name, '2', { session, lock: true })).lock);
     deepEqual(await tokens(name), []);
   });
 

@@ -7,6 +7,7 @@ import {
   linearizability,
   parseHistory,
   readHistory,
+  runReal,
   shapeFault,
   simulate,
   testLogStoreUnderFaults,
@@ -193,5 +194,13 @@ await check('histories of any program are read and judged', async () => {
     error = thrown;
   }
   deepEqual([error.line, typeof error.rule], [3, 'string']);
+});
+await check('runReal takes its options, and rejects a module that does not load', async () => {
+  const options = { store: 'file', seeds: 1, time: '1s', nodes: 1, clients: 1 };
+  const report = join(directory, 'real.html');
+  const machine = new URL('absent.mjs', import.meta.url);
+  const error = await runReal({ ...options, report, machine }).catch((thrown) => thrown);
+  equal(error.code, 'invalid-argument');
+  match(error.message, /absent\.mjs/);
 });
 finish();

@@ -65,13 +65,13 @@ await check('a dead letter stays, and frees its key', async () => {
   deepEqual([dead.id, dead.attempt, await jobs.retry(id)], [id, 1, false]);
 });
 
-await check('10 runs at a time, each for 15 minutes, and lists of 100 jobs', async () => {
+await check('10 runs at a time, each for 15 minutes, and lists of all jobs', async () => {
   const jobs = begin();
   const { hang, abortedAt } = hanging(jobs);
   jobs.queue('q').work((_, run) => hang(run), quiet);
   for (let i = 0; i < 101; i++) await jobs.queue('q').add(i);
   await jobs.advance();
-  deepEqual([(await jobs.queues())[0].running, (await jobs.list()).length], [10, 100]);
+  deepEqual([(await jobs.queues())[0].running, (await jobs.list()).length], [10, 101]);
   await jobs.advance('15m');
   deepEqual(abortedAt, Array(10).fill(15 * MINUTE));
 });

@@ -5,8 +5,8 @@ import { check, collect, deepEqual, equal, has, ok, refused, take } from '../che
 import { end, only, registries } from './registries.mjs';
 
 const RECORD =
-  'key keyBytes value createRevision modRevision version session expiresAt ttlMs lock node time ' +
-  'text json as';
+  'key keyBytes value createRevision modRevision version session untilClusterTime ttlMs lock ' +
+  'node clusterTime text json as';
 
 for (const [where, registry] of registries) {
   const p = `${where}/`;
@@ -21,12 +21,12 @@ for (const [where, registry] of registries) {
     equal(put.createRevision, put.modRevision);
     equal(put.session, undefined);
     equal(put.node, 'a');
-    ok(put.expiresAt >= put.time + 600_000);
+    ok(put.untilClusterTime >= put.clusterTime + 600_000);
     const read = await registry.get(`${p}k`, { consistency: 'lease', ...only });
     ok(read.ttlMs > 590_000 && read.ttlMs <= 600_000);
     equal(read.lock, undefined);
     const persisted = await registry.persist(`${p}k`, only);
-    equal(persisted.expiresAt, undefined);
+    equal(persisted.untilClusterTime, undefined);
     equal(persisted.version, 2);
     await registry.put(`${p}k`, { name: 'Ada', roles: ['x', 1, null, true] }, { persist: true });
     const json = await registry.get(`${p}k`, { consistency: 'linearizable' });

@@ -25,7 +25,7 @@ for (const [where, registry] of registries) {
       [details.ttlMs, details.label, details.trapExits, details.keys],
       [10_000, `${p}label`, true, 1],
     );
-    ok(details.openedAt >= 0);
+    ok(details.sinceClusterTime >= 0);
     await session.close(only);
     await session.close();
     equal(session.signal.aborted, true);

@@ -6,6 +6,7 @@ import { connect, Holdfast, MemoryLogStore, saveBackup, statusOf } from 'holdfas
 import { claimAddresses } from '../addresses.mjs';
 import { makeCertificates } from '../certificates.mjs';
 import * as checks from '../checks.mjs';
+import { withInit } from '../init.mjs';
 import { mails } from './mails.mjs';
 
 const { check, deepEqual, equal, finish, has, ok, refused, scratch, take, until } = checks;
@@ -13,16 +14,17 @@ const { check, deepEqual, equal, finish, has, ok, refused, scratch, take, until 
 const [alone, restoredAt, fixedAt, threadAt, secureAt, ...discover] = await claimAddresses(8);
 const log = () => undefined;
 const replica = (options) =>
-  Holdfast.start({ create: true, store: new MemoryLogStore(), log, ...options });
+  Holdfast.start({ voters: 1, store: new MemoryLogStore(), log, ...options });
 const stopAll = (nodes) => Promise.all(nodes.map((one) => one.stop({ handOver: 0 })));
 
 async function roles() {
-  const options = { discover, voters: 1, handOver: '30s', machines: { mails }, http: true };
-  const nodes = await Promise.all(
+  const options = { discover, handOver: '30s', machines: { mails }, http: true };
+  const starting = Promise.all(
     discover.map((listen, at) =>
       replica({ ...options, listen, advertise: listen, zone: `z${at}` }),
     ),
   );
+  const nodes = await withInit(starting, discover);
   const withRole = (role) => nodes.find((one) => one.status().replica.role === role);
   await until('the roles', () => ['voter', 'standby', 'spare'].every(withRole));
   const [voter, spare] = ['voter', 'spare'].map(withRole);
@@ -55,8 +57,7 @@ async function restores() {
   const { modRevision } = await first.registry.put('saved', 'yes');
   await saveBackup(first.backup(), file);
   await first.stop();
-  const create = new Date(Date.now() + 600_000);
-  const node = await replica({ discover: () => [restoredAt], create, restore: file });
+  const node = await withInit(replica({ discover: () => [restoredAt], restore: file }), restoredAt);
   equal((await node.registry.get('saved')).text(), 'yes');
   ok((await node.registry.put('new', '')).modRevision > modRevision + 1e9);
   await stopAll([node]);
@@ -68,10 +69,18 @@ async function serverName() {
   const files = ['ca.pem', 'replicas.pem', 'replicas.key'];
   const [ca, cert, key] = files.map((name) => readFileSync(join(directory, name), 'utf8'));
   const tls = { ca, cert, key, serverName: 'replicas' };
-  const options = { discover: [secureAt], create: true, store: new MemoryLogStore(), tls, log };
+  const options = { discover: [secureAt], voters: 1, store: new MemoryLogStore(), tls, log };
   ok(Holdfast.check(options));
   await refused('invalid-argument', () => Holdfast.check({ ...options, voters: 0 }));
-  const node = await Holdfast.start(options);
+  const flags = ['ca', 'cert', 'key'].map(
+    (name, at) => `--tls-${name}=${join(directory, files[at])}`,
+  );
+  const node = await withInit(
+    Holdfast.start(options),
+    secureAt,
+    ...flags,
+    '--tls-server-name=replicas',
+  );
   const client = await connect({ discover: [secureAt], tls });
   equal((await client.registry.put('k', 'v')).version, 1);
   await client.close();
@@ -93,12 +102,13 @@ async function onThread(workerData) {
   equal(await node.stopped, undefined);
 }
 
-// Each waits some seconds before it bootstraps its cluster.
 await Promise.all([
   check('voter, standby and spare, and a hand-over', roles),
-  check('restore, and a date in create', restores),
+  check('restore', restores),
   check('one certificate, and Holdfast.check', serverName),
   check('a node on a thread', () => onThread({ id: 'a', listen: fixedAt })),
-  check('a replica on a thread', () => onThread({ discover: [threadAt], create: true })),
+  check('a replica on a thread', () =>
+    withInit(onThread({ discover: [threadAt], voters: 1 }), threadAt),
+  ),
 ]);
 finish();

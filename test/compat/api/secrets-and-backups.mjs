@@ -24,6 +24,7 @@ const node = await Holdfast.start({
   store: new MemoryLogStore(),
   secret: [SECRET, NEXT_SECRET],
   insecure: false,
+  publicMetrics: false,
   backups: storage,
   backupInterval: '1s',
   log: () => undefined,

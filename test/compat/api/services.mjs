@@ -5,6 +5,7 @@ import { connect, Holdfast, MemoryLogStore, saveBackup, testService } from 'hold
 import { claimAddresses } from '../addresses.mjs';
 import { check, deepEqual, equal, finish, ok, refused, scratch, take, until } from '../checks.mjs';
 import { fragile, machines } from '../fragile.mjs';
+import { withInit } from '../init.mjs';
 import { SECRET } from '../secrets.mjs';
 
 const [listen, http, elsewhere] = await claimAddresses(3);
@@ -71,12 +72,10 @@ await check('the variables of a replica', async () => {
     BACKUP_INTERVAL: '1s',
     ADOPTS: '0123456789abcdef',
     RESTORE: backupFile,
-    CREATE: 'true',
     ZONE: 'west',
     VOTERS: '1',
     HAND_OVER: '0',
-    EPHEMERAL: 'true',
-    MANUAL_RECOVERY: 'true',
+    MAY_LOSE_DATA: 'false',
     HOLD_LEVEL: 'true',
     LOG_LEVEL: 'error',
   };
@@ -90,6 +89,15 @@ await check('the variables of a replica', async () => {
     await until('a backup', () => readdirSync(variables.BACKUPS).some((n) => n.endsWith('.gz')));
     ok(readdirSync(variables.DATA).length > 0);
   });
+});
+
+await check('a replica in memory', async () => {
+  const options = { discover: [listen], listen, voters: 1, mayLoseData: true };
+  const service = Holdfast.service('cache', { ...quiet, ...options });
+  await withInit(service.start(), listen, '--cluster=cache');
+  equal(service.status().node.store, 'memory');
+  equal(await service.registry.increment('starts'), 1);
+  await service.stop({ handOver: 0 });
 });
 
 await check('HOLDFAST_STORE moves the data', async () => {
@@ -122,8 +130,9 @@ await check('a logger as `log`, and the error in `retryDelay`', async () => {
 
 await check('variables that keep a service from starting', async () => {
   await refused('invalid-argument', () => withVariables({ SECRET }));
-  const empty = { DISCOVER: 'local', DATA: scratch(), CREATE: 'false' };
-  await refused('data-directory', () => withVariables(empty));
+  await refused('invalid-argument', () => withVariables({ DISCOVER: listen }));
+  const removed = { DISCOVER: 'local', DATA: scratch(), CREATE: 'false' };
+  await refused('invalid-argument', () => withVariables(removed));
 });
 
 await check('testService of a program, and its reset', async () => {

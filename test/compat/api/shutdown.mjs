@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { connect } from 'holdfast';
 import { claimAddresses } from '../addresses.mjs';
 import { check, deepEqual, equal, finish, ok, until } from '../checks.mjs';
+import { withInit } from '../init.mjs';
 
 const SERVICE = fileURLToPath(new URL('service.mjs', import.meta.url));
 
@@ -64,11 +65,11 @@ async function fixedPeers() {
 
 async function handOver() {
   const discover = `local:${portOf(first)}-${portOf(last)}`;
-  const options = { create: true, shutdown: true, drain: 'writes' };
-  const old = await start({ ...options, discover: `${discover}?expect=1` });
+  const options = { voters: 1, shutdown: true, drain: 'writes' };
+  const old = await withInit(start({ ...options, discover }), discover);
   const client = await connect({ discover, requestTimeout: '30s' });
   await client.registry.put('kept', 'yes');
-  const next = await start({ ...options, discover, create: false, handOver: '1s' });
+  const next = await start({ ...options, discover, handOver: '1s' });
   equal(await old.end('SIGTERM'), 0);
   for (const key of ['kept', 'drained']) equal((await client.registry.get(key)).text(), 'yes');
   await client.close();

@@ -4,15 +4,17 @@ import { join } from 'node:path';
 import {
   BackedLogStore,
   BlockBackend,
-  corruptData,
+  corruptDataError,
   decodeRecord,
+  dumpLog,
   encodeRecord,
   FileLogStore,
   lockDirectory,
+  logStoreOn,
   makeDirectory,
   MemoryLogStore,
   syncDirectory,
-  unusablePlace,
+  dataDirectoryError,
   verifyBlock,
   verifyChunk,
   verifyRecord,
@@ -50,7 +52,6 @@ const flipped = (bytes) =>
 /** As README's `BlockMedium`: bytes under keys, in memory, with nothing but what it names. */
 class MapMedium {
   kind = 'mine';
-  headMayWait = false;
   mostCleared = 4;
   records = new Map();
   blocks = new Map();
@@ -105,7 +106,6 @@ const medium = new MapMedium();
 /** With all that a medium may say of itself. */
 class MarkedMedium extends MapMedium {
   kind = 'marked';
-  headMayWait = undefined;
   detectsLostTail = false;
   copiesChunks = true;
   markPath = join(directory, 'mark');
@@ -244,6 +244,32 @@ await check('damage is found by those who keep blocks', async () => {
   await store.close();
 });
 
+await check('a store on six methods, and its dump', async () => {
+  const values = new Map();
+  const store = logStoreOn({
+    open: async () => {},
+    keys: async () => [...values.keys()],
+    get: async (key) => values.get(key),
+    async write(changes) {
+      for (const [key, value] of changes) {
+        if (value === undefined) values.delete(key);
+        else values.set(key, value);
+      }
+    },
+    close: async () => {},
+    destroy: async () => values.clear(),
+  });
+  await refused('data-directory', () => dumpLog(store));
+  await store.open({ newStoreId: 'six' });
+  await store.storeEntries([entry(1), entry(2)]);
+  await store.close();
+  const { storeId, entries } = await dumpLog(store);
+  deepEqual([storeId, entries.length], ['six', 2]);
+  await store.open({ newStoreId: 'unused', readOnly: true });
+  await refused('invalid-argument', () => store.storeEntries([entry(3)]));
+  await store.close();
+});
+
 await check('places and their errors', async () => {
   const deep = join(directory, 'x', 'y', 'z');
   makeDirectory(deep);
@@ -253,10 +279,10 @@ await check('places and their errors', async () => {
   await refused('data-in-use', () => lockDirectory(deep));
   await lock.release();
   await (await lockDirectory(deep)).release();
-  const damage = corruptData('entry', 'what was found', 7);
+  const damage = corruptDataError('entry', 'what was found', 7);
   deepEqual([damage.code, damage.cause.record, damage.cause.index], ['corrupt-data', 'entry', 7]);
   match(damage.message, /what was found/);
-  equal(unusablePlace(deep, new Error('why')).code, 'data-directory');
+  equal(dataDirectoryError(deep, new Error('why')).code, 'data-directory');
   await refused('invalid-argument', async () => new SqliteLogStore({ pth: 'x' }));
   await refused('invalid-argument', async () => new LevelLogStore({ pth: 'x' }));
   await refused('invalid-argument', async () => new FileLogStore({ pth: 'x' }));

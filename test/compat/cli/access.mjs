@@ -48,14 +48,14 @@ async function quotas() {
 async function closedAccess() {
   const { token, id } = await shown('user token', ' ada --expires 1h');
   write('token.txt', token);
-  await holdfast(`access close --yes --guest-role guests ${OPS}`);
-  equal((await shown('access status')).isOpen, false);
+  await holdfast(`auth enable --yes --guest-role guests ${OPS}`);
+  equal((await shown('auth status')).isOpen, false);
   equal(errorOf(await holdfastFails(1, 'put team/a 1 -w json')).code, 'denied');
   await holdfast('put team/a 1 --user-token-file token.txt');
   equal((await shown('whoami', ' --user-token-file token.txt')).user, 'ada');
   await holdfast(`user remove-login ${id} ${OPS}`);
   await holdfast(`user revoke ada team ${OPS}`);
-  await holdfast(`access open ${OPS}`);
+  await holdfast(`auth disable ${OPS}`);
   await holdfast('role remove team');
 }
 
@@ -83,6 +83,9 @@ async function operations() {
   write('consul.json', '[{"key":"from/consul","flags":0,"value":"MQ=="}]');
   await holdfast('import consul.json');
   equal(await holdfast('get from/consul'), '1\n');
+  write('no-flags.json', '[{"key":"from/consul","value":"Mg=="}]');
+  await holdfast('import no-flags.json --format consul');
+  equal(await holdfast('get from/consul'), '2\n');
   match(JSON.stringify(await shown('machine list')), /idle/);
   await holdfast('machine drop idle --yes');
 }
@@ -113,7 +116,7 @@ const node = await Holdfast.start({ id: 'a', listen: peers.a, store, machines: {
 await check('role', roles);
 await check('user', users);
 await check('quota', quotas);
-await check('access, whoami', closedAccess);
+await check('auth, whoami', closedAccess);
 await check('session show and close, exit codes under a lock', () => sessions(node));
 await check('status, verify, log-level, debug, machine', operations);
 await node.stop();

@@ -73,6 +73,12 @@ async function moves() {
   await stop();
 }
 
+async function dumps() {
+  const { metadata, entries } = json('dump', await holdfast(`dump --data ${data} -w json`));
+  ok(metadata.term > 0);
+  ok(entries.length > 0);
+}
+
 async function recovers() {
   const first = await start('holdfast', `recover --data ${data}`).ended;
   const [, id] = /--abandon (\S+)/.exec(first.stdout + first.stderr);
@@ -118,6 +124,7 @@ async function tables() {
 
 await check('config, serve with a file, level', settings);
 await check('change-store', moves);
+await check('dump', dumps);
 await check('recover', recovers);
 await check('commands on a running node', async () => {
   const stop = await serve();

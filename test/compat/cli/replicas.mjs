@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { statusOf } from 'holdfast';
 import { claimAddresses } from '../addresses.mjs';
 import { makeCertificates } from '../certificates.mjs';
-import { check, deepEqual, equal, finish, match, until } from '../checks.mjs';
+import { check, deepEqual, equal, finish, has, match, until } from '../checks.mjs';
 import { ETCD_PASSWORDS, etcdAs, writeEtcdSnapshot } from '../etcd.mjs';
+import { unlessEarly } from '../init.mjs';
 import * as commands from './commands.mjs';
 import { json, recordShapes } from './shapes.mjs';
 
@@ -21,6 +22,9 @@ async function serve(line) {
     equal((await node.ended).code, 0);
   };
 }
+
+const init = (flags) =>
+  until('the first deploy', () => holdfast(`init ${flags}`).catch(unlessEarly));
 
 async function fromEtcd() {
   writeFileSync(join(directory, 'passwords.json'), JSON.stringify(ETCD_PASSWORDS));
@@ -40,11 +44,13 @@ async function replicas() {
   makeCertificates(directory, { replicas: 'DNS:replicas' });
   const files = '--tls-ca ca.pem --tls-cert replicas.pem --tls-key replicas.key';
   const where = `--discover ${peers.a},${peers.b} ${files} --tls-server-name replicas`;
-  const create = new Date(Date.now() + 600_000).toISOString();
-  const how = `--create ${create} --restore moved.hfb --voters 1 --hand-over 100ms --store memory`;
+  const how = '--restore moved.hfb --voters 1 --hand-over 100ms --store memory';
   const flags = (zone) => `${where} ${how} --zone ${zone} --listen ${peers[zone]}`;
   equal(await holdfast(`config --check ${flags('a')} --etcd-version 3.5.13`), '');
-  const stops = await Promise.all(['a', 'b'].map((zone) => serve(flags(zone))));
+  const starting = Promise.all(['a', 'b'].map((zone) => serve(flags(zone))));
+  const [stops, begun] = await Promise.all([starting, init(`${where} -w json`)]);
+  has(json('init', begun), 'clusterId leader');
+  await commands.holdfastFails(1, `init ${where}`);
   equal(await holdfast(`get app/config ${where} --timeout 30s`), 'new\n');
   const members = json('member list of replicas', await holdfast(`member list ${where} -w json`));
   deepEqual(members.map(({ zone }) => zone).toSorted(), ['a', 'b']);
@@ -56,8 +62,9 @@ async function replicas() {
 async function recovery() {
   const [first, , last] = lostAt.map((address) => address.split(':')[1]);
   const where = `--discover local:${first}-${last}`;
-  const line = `serve ${where}?expect=3 --create true --hand-over 100ms --store memory`;
+  const line = `serve ${where} --hand-over 100ms --may-lose-data`;
   const [survivor, ...lost] = lostAt.map((at) => start('holdfast', `${line} --listen ${at}`));
+  await init(`${where} --cluster holdfast`);
   const roles = async () => (await statusOf({ endpoints: lostAt })).map(roleOf).join();
   await until('three voters', async () => (await roles()) === 'voter,voter,voter');
   await holdfast(`put kept yes ${where}`);

@@ -7,8 +7,8 @@ import { devAt, directory, endAll, holdfast, jepsenLite, peers, start } from './
 import { json, recordShapes } from './shapes.mjs';
 
 const OWN = '--secret-file secret.txt';
-const REPLICA = `--discover ${peers.a} --listen ${peers.a} --create true --store memory`;
-const BACKUPS = '--backups backups --backup-interval 1s --ephemeral --manual-recovery';
+const REPLICA = `--discover ${peers.a} --listen ${peers.a} --voters 1 --store memory`;
+const BACKUPS = '--backups backups --backup-interval 1s';
 const ADOPTS = '--adopts 0123456789abcdef';
 
 writeFileSync(join(directory, 'secret.txt'), SECRET);
@@ -23,10 +23,15 @@ await check('serve, config and other commands with a secret and backups', async 
   json('status with backups', await holdfast(`status --endpoints ${peers.a} ${OWN} -w json`));
 });
 
+await check('metrics-token', async () => {
+  match(await holdfast(`metrics-token ${OWN}`), /^\w+\s*$/);
+  equal(await holdfast(`config --check ${REPLICA} ${OWN} --public-metrics`), '');
+});
+
 await check('page', async () => {
   const page = start('holdfast', `page --port ${devAt.split(':')[1]} ${OWN}`);
-  await until('the address', () => (page.stdout + page.stderr).includes(devAt));
-  match(await (await fetch(`http://${devAt}/`)).text(), /<html/);
+  await until('the address', () => page.stdout.includes(devAt) && page.stdout.endsWith('\n'));
+  match(await (await fetch(page.stdout.trim())).text(), /<html/);
   page.child.kill('SIGINT');
   await page.ended;
 });

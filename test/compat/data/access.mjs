@@ -62,7 +62,7 @@ export async function fillAccess(node) {
   await access.setQuota('team/few/', { keys: 2, bytes: 1000 });
   await access.setQuota('removed/', { keys: 1 });
   await access.removeQuota('removed/');
-  await access.close({ guestRoles: ['public'] });
+  await access.enableAuth({ guestRoles: ['public'] });
   const client = await connect({ endpoints: [node.address], ...ADA });
   const { registry } = client;
   const owner = await registry.openSession({ ttl: '1d', keepAlive: false });

@@ -8,7 +8,7 @@ import { SqliteLogStore } from 'holdfast/adapters/sqlite';
 import { checkers, readHistory, simulate } from 'holdfast/jepsen-lite';
 import { claimAddresses, takeTurn } from '../addresses.mjs';
 import { check, deepEqual, equal, finish, match, ok, refused, scratch, take } from '../checks.mjs';
-import { checkMarks, checkReverted } from './backup-storage.mjs';
+import { checkMarked, checkReverted } from './backup-storage.mjs';
 import {
   ADDRESSES,
   isKilled,
@@ -144,7 +144,9 @@ async function checkMachines(name) {
 async function checkBackup() {
   const file = join(directory, 'backup.hfb');
   const report = await inspectBackup(file);
-  for (const [name, value] of Object.entries(expected.backup)) equal(report[name], value, name);
+  // Releases up to 0.8.0 recorded the cluster time as `time`.
+  const found = { ...report, time: report.clusterTime };
+  for (const [name, value] of Object.entries(expected.backup)) equal(found[name], value, name);
   const store = new SqliteLogStore({ path: join(directory, 'restored.db') });
   const [listen] = await claimAddresses(1);
   const { clusterName } = expected.backup;
@@ -183,8 +185,8 @@ const backupOf = (name) => `the backup of ${name}`;
 
 await takeTurn(ADDRESSES);
 // This check mostly waits, so it runs beside those that start no service.
-const marks =
-  expected.marks && check('marks of silence', () => checkMarks(directory, expected.marks));
+const crashed = expected.services?.['service-crashed'];
+const marks = expected.marks && check('a marked storage', () => checkMarked(directory, crashed));
 await checkEach('clusters', checkCluster);
 await checkEach('machines', checkMachines);
 await checkEach('shared', checkShared);

@@ -55,7 +55,7 @@ export async function leaseStaysInHistory(node, { leasedAt }) {
 /** Tokens end at their date, and with the token that created them. */
 export async function credentialsGoOn(node, { parent, child, brief }) {
   const read = (login) => as(node, login, (registry) => registry.get('absent'));
-  await node.registry.access.close();
+  await node.registry.access.enableAuth();
   await refused('not-logged-in', () => read({ token: brief }));
   for (const login of [MASTER, { token: child.token }]) equal(await read(login), undefined);
   await node.registry.access.removeLogin(parent.id);

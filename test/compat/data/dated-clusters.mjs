@@ -20,7 +20,13 @@ const divergedAt = async (node, name) =>
 function startNodes(name, directory, planner) {
   const founders = DATED[name];
   const settings = { ...(name === DATED_LOG && WITHOUT_SNAPSHOT), levelDelayMs: 100 };
-  const options = { machines: { planner }, settings, etcd: true, log: () => undefined };
+  const options = {
+    machines: { planner },
+    settings,
+    etcd: true,
+    insecure: true,
+    log: () => undefined,
+  };
   return Promise.all(
     Object.entries(founders).map(([id, how]) => {
       const place = placeOf(name, id, directory, how, peersOf(founders));

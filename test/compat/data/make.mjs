@@ -9,7 +9,7 @@ import { inspectBackup, restoreBackup, saveBackup } from 'holdfast';
 import { simulate } from 'holdfast/jepsen-lite';
 import { takeTurn } from '../addresses.mjs';
 import { check, finish, hasFailed, scratch } from '../checks.mjs';
-import { makeMarks, makeReverted } from './backup-storage.mjs';
+import { makeReverted } from './backup-storage.mjs';
 import {
   ADDRESSES,
   ALL,
@@ -149,7 +149,6 @@ for (const [part, clusters, make] of [
 await check('replicas', async () => (expected.replicas = await makeReplicas(directory)));
 await check('services', async () => (expected.services = await makeServices(directory)));
 await check('stores', async () => (expected.serviceStores = await makeServiceStores(directory)));
-await check('marks of silence', async () => (expected.marks = await makeMarks(directory)));
 await check('a revert', async () => (expected.reverted = await makeReverted(directory)));
 await check('a recovery', async () => (expected.recovered = await makeRecovered(directory)));
 await check('a history and a replay file', makeRun);

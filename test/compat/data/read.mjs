@@ -15,11 +15,12 @@ const pick = (object, names) =>
   Object.fromEntries(names.split(' ').map((name) => [name, object[name]]));
 
 const shown = (record) => ({
-  ...pick(record, 'createRevision modRevision version time node'),
+  ...pick(record, 'createRevision modRevision version node'),
+  time: record.clusterTime,
   key: text(record.keyBytes),
   value: text(record.value),
   session: record.session ?? null,
-  expiresAt: record.expiresAt ?? null,
+  expiresAt: record.untilClusterTime ?? null,
 });
 
 async function all(iterable, show) {
@@ -95,7 +96,9 @@ export async function read(registry, { historyFrom }) {
     revision,
     records: await readRecords(registry),
     past: await all(registry.records({ revision: historyFrom }), shown),
-    sessions: sessions.map((one) => pick(one, 'id ttlMs label openedAt trapExits keys')),
+    sessions: sessions.map((one) =>
+      pick({ ...one, openedAt: one.sinceClusterTime }, 'id ttlMs label openedAt trapExits keys'),
+    ),
     locks: await locksOf(registry),
     tables: await tablesOf(registry),
     maps: await mapsOf(registry),

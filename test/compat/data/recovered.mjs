@@ -4,14 +4,15 @@ import { FileLogStore, Holdfast } from 'holdfast';
 import { claimAddresses } from '../addresses.mjs';
 import { deepEqual, equal, ok, refused, scratch, until } from '../checks.mjs';
 import { start as startCommand } from '../cli/commands.mjs';
+import { withInit } from '../init.mjs';
 import { readRecords } from './read.mjs';
 
 const CLUSTER = 'compat-recovered';
 
-function start(folder, listen, discover, create) {
+function start(folder, listen, discover, voters) {
   const store = new FileLogStore({ path: join(folder, 'recovered') });
   const fixed = { clusterName: CLUSTER, settings: { voteDelayMs: 1 }, log: () => undefined };
-  return Holdfast.start({ ...fixed, store, listen, discover, create, handOver: 0 });
+  return Holdfast.start({ ...fixed, store, listen, discover, voters, handOver: 0 });
 }
 
 async function read(node) {
@@ -28,7 +29,8 @@ async function read(node) {
 export async function makeRecovered(directory) {
   const discover = await claimAddresses(3);
   const folders = [directory, scratch(), scratch()];
-  const nodes = await Promise.all(discover.map((at, i) => start(folders[i], at, discover, true)));
+  const starting = Promise.all(discover.map((at, i) => start(folders[i], at, discover, 3)));
+  const nodes = await withInit(starting, discover, `--cluster=${CLUSTER}`);
   const [survivor, ...lost] = nodes;
   await until('three voters', () => nodes.every((one) => one.status().replica.role === 'voter'));
   const { registry } = survivor;
@@ -50,7 +52,7 @@ export async function makeRecovered(directory) {
 
 export async function checkRecovered(directory, state) {
   const [listen] = await claimAddresses(1);
-  const node = await start(directory, listen, [listen], false);
+  const node = await start(directory, listen, [listen], 1);
   try {
     const { registry } = node;
     deepEqual(await read(node), state);
@@ -65,7 +67,7 @@ export async function checkRecovered(directory, state) {
 
 export async function checkHoldHasEnded(directory) {
   const [listen] = await claimAddresses(1);
-  const node = await start(directory, listen, [listen], false);
+  const node = await start(directory, listen, [listen], 1);
   try {
     equal(await node.registry.get('ephemeral', { consistency: 'local' }), undefined);
     ok(await node.registry.get('plain'));

@@ -2,20 +2,24 @@
 import { Holdfast } from 'holdfast';
 import { claimAddresses } from '../addresses.mjs';
 import { deepEqual, equal, ok, until } from '../checks.mjs';
+import { withInit } from '../init.mjs';
 import { storeOf } from './clusters.mjs';
 import { readRecords } from './read.mjs';
 
 const STORES = { a: 'file', b: 'sqlite', c: 'level', d: 'file' };
 
-async function withReplicas(directory, create, use) {
+async function withReplicas(directory, isNew, use) {
   const discover = await claimAddresses(Object.keys(STORES).length);
-  const shared = { discover, create, clusterName: 'compat-replicas', log: () => undefined };
-  const nodes = await Promise.all(
+  const shared = { discover, clusterName: 'compat-replicas', log: () => undefined };
+  const starting = Promise.all(
     Object.entries(STORES).map(([name, kind], at) => {
       const store = storeOf('replicas', name, directory, [kind]);
       return Holdfast.start({ ...shared, store, listen: discover[at], zone: `zone-${name}` });
     }),
   );
+  const nodes = await (isNew
+    ? withInit(starting, discover, '--cluster=compat-replicas')
+    : starting);
   try {
     return await use(nodes);
   } finally {
@@ -47,7 +51,7 @@ export function makeReplicas(directory) {
   });
 }
 
-/** With `create: false` they become ready only if they find their stored cluster. */
+/** Without `holdfast init` they become ready only if they find their stored cluster. */
 export function checkReplicas(directory, { token, state }) {
   return withReplicas(directory, false, async (nodes) => {
     deepEqual(await read(nodes), state);

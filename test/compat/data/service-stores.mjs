@@ -106,6 +106,9 @@ function keepsNames(now, before) {
   for (const name of before) ok(now.includes(name), `${name} is missing in ${now.join(', ')}`);
 }
 
+/** The socket of a process is named for its start, its store and a random id. */
+const formOf = (name) => name.replace(/^process-\d+-([a-z]+)-[\da-f]+$/, 'process-START-$1-ID');
+
 /** After a rollback, the recording release looks for its own names in a folder of this build. */
 async function checkWritesAlike(name, stored, sockets) {
   const folder = scratch();
@@ -114,7 +117,7 @@ async function checkWritesAlike(name, stored, sockets) {
   keepsNames(...both((one) => readdirSync(join(one, 'data'))));
   keepsFields(...both((one) => jsonIn(one, RECORD)), RECORD);
   deepEqual(...both((one) => readFileSync(join(one, HOLDER, 'unsaved'), 'utf8')));
-  if (process.platform === 'linux') keepsNames(written.sockets, sockets);
+  if (process.platform === 'linux') keepsNames(written.sockets.map(formOf), sockets.map(formOf));
 }
 
 export async function checkServiceStore(name, directory, { state, sockets }) {

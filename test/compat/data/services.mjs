@@ -83,7 +83,7 @@ async function lockFor({ registry }, ttl) {
   return (await session.lock(ttl)).token;
 }
 
-async function read({ registry, jobs }) {
+export async function read({ registry, jobs }) {
   const found = await Promise.all(JOB_KEYS.map((key) => jobs.queue('mails').get(key)));
   return {
     records: await readRecords(registry),
@@ -141,7 +141,7 @@ export async function checkService(name, directory, { token, clusterId, state })
 /** A process of one machine, and a replica, begin from the final backup. */
 export async function checkFinalBackup(directory, { token, state }) {
   const [listen] = await claimAddresses(1);
-  for (const options of [{}, { discover: [listen], listen, handOver: 0 }]) {
+  for (const options of [{}, { discover: [listen], listen, voters: 1, handOver: 0 }]) {
     const folder = scratch();
     copy(join(directory, 'service-stopped/backups'), join(folder, 'backups'));
     await withService(folder, options, async (service) => {
@@ -149,7 +149,9 @@ export async function checkFinalBackup(directory, { token, state }) {
       equal(await holderOf(service, '1d'), token);
       // After any other backup, the cluster would grant no lock at first.
       ok((await service.registry.lock('new', { try: true })).token > token);
-      deepEqual(ownersIn(folder), ['owner-1.json', 'owner-2.json']);
+      // Replicas claim one epoch to begin, and another before their first write.
+      const second = options.listen === undefined ? [] : ['owner-3.json'];
+      deepEqual(ownersIn(folder), ['owner-1.json', 'owner-2.json', ...second]);
     });
   }
 }

@@ -18,7 +18,13 @@ const needsDropped = (node) => node.status().droppedMachines?.[0]?.isNeeded !== 
 async function start(name, directory, machines, version) {
   const founders = SHARED[name];
   const settings = { ...(name === FROM_LOG ? WITHOUT_SNAPSHOT : SETTINGS), levelDelayMs: 100 };
-  const options = { machines, settings, etcd: true, limits: { historyMs: 86_400_000 } };
+  const options = {
+    machines,
+    settings,
+    etcd: true,
+    insecure: true,
+    limits: { historyMs: 86_400_000 },
+  };
   const nodes = await Promise.all(
     Object.entries(founders).map(([id, how]) =>
       Holdfast.start({ ...placeOf(name, id, directory, how, peersOf(founders)), ...options }),

@@ -7,10 +7,10 @@ is<hf.ClusterAccess>(access);
 
 const kinds: readonly hf.NameKind[] = ['keys', 'maps', 'tables', 'machines'];
 const verbs: readonly hf.Verb[] = ['read', 'write', 'lock'];
-const powers: readonly hf.Power[] = ['sessions', 'operate', 'backup', 'admin'];
+const powers: readonly hf.ClusterPermission[] = ['sessions', 'operate', 'backup', 'admin'];
 const range: hf.NamedRange = { kind: 'keys', key: 'a', prefix: 'a', start: 'a', end: 'b' };
 const onNames: hf.NamesRight = { ...range, to: verbs };
-const rights: readonly hf.Right[] = [onNames, { kind: kinds[0]!, to: 'read' }, ...powers];
+const rights: readonly hf.Permission[] = [onNames, { kind: kinds[0]!, to: 'read' }, ...powers];
 const limits: hf.UserLimits = { maxSessions: 1, writesPerSecond: 1 };
 const user: hf.NewUserOptions = { ...call, ...limits, roles: [], password: '', certificate: '' };
 const role: hf.NewRoleOptions = { ...call, auditsReads: true };
@@ -41,8 +41,8 @@ is<Promise<void>[]>([
   access.removeUser('ada', call),
   access.setQuota('a/', quota, call),
   access.removeQuota('a/', call),
-  access.close(closing),
-  access.open(call),
+  access.enableAuth(closing),
+  access.disableAuth(call),
 ]);
 
 type Text = string | undefined;

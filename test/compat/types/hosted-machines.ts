@@ -24,7 +24,7 @@ const book = hf.defineStateMachine({
     emit('event');
     emit('topic', 'event');
     is<hf.CommandKeys>(keys);
-    is<hf.RegistryRecord | undefined>(keys.get('a'));
+    is<Omit<hf.RegistryRecord, 'clusterTime' | 'untilClusterTime'> | undefined>(keys.get('a'));
     keys.put('book/a', 'b', lasting);
     keys.delete('book/a');
     keys.demand('lock', 1);

@@ -75,7 +75,7 @@ const drain: hf.Drain = () => some<Server>().close();
 const shutdown: hf.ShutdownOptions = { drain, drainTimeout: '5s', signals: ['SIGTERM'] };
 const store = new hf.MemoryLogStore();
 await hf.Holdfast.start({ id: 'a', listen: 'a:1', store, shutdown });
-await hf.Holdfast.start({ discover: 'local:7521-7529', create: 'true', store, shutdown: true });
+await hf.Holdfast.start({ discover: 'local:7521-7529', store, shutdown: true });
 node.onShutdown(() => Promise.resolve());
 
 // The type of a page must not depend on the cursor, or the compiler finds a cycle in this loop.

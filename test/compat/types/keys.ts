@@ -29,11 +29,11 @@ export async function registry(one: hf.Registry): Promise<void> {
     record.modRevision,
     record.version,
     record.node,
-    record.time,
+    record.clusterTime,
   ]);
   is<[number | undefined, number | undefined, number | undefined, hf.LockRef | undefined]>([
     record.session,
-    record.expiresAt,
+    record.untilClusterTime,
     record.ttlMs,
     record.lock,
   ]);

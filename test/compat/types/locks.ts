@@ -23,7 +23,7 @@ export async function locking(one: hf.Registry): Promise<void> {
       ),
     ),
   );
-  for (const place of (await one.lockQueue('a', read)) satisfies readonly hf.LockPlace[])
+  for (const place of (await one.lockQueue('a', read)) satisfies readonly hf.LockQueueEntry[])
     is<[hf.LockMode, number, boolean, boolean, Uint8Array, number, number | undefined]>([
       place.mode,
       place.permits,
@@ -35,7 +35,18 @@ export async function locking(one: hf.Registry): Promise<void> {
     ]);
   const page: hf.LocksPage = await one.locks(locks);
   for (const details of page.locks satisfies readonly hf.LockDetails[])
-    is<[string, Uint8Array, hf.LockMode, number, number, readonly hf.LockPlace[], number, number]>([
+    is<
+      [
+        string,
+        Uint8Array,
+        hf.LockMode,
+        number,
+        number,
+        readonly hf.LockQueueEntry[],
+        number,
+        number,
+      ]
+    >([
       details.name,
       details.nameBytes,
       details.mode,
@@ -81,7 +92,7 @@ export async function sessions(one: hf.Registry): Promise<void> {
       details.id,
       details.ttlMs,
       details.label,
-      details.openedAt,
+      details.sinceClusterTime,
       details.trapExits,
       details.keys,
     ]);

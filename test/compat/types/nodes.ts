@@ -146,7 +146,7 @@ export async function caresForReplicas(care: hf.ReplicaCare): Promise<void> {
 
 export async function inspects(): Promise<void> {
   const inspected: hf.BackupReport = await hf.inspectBackup('');
-  const { clusterName, clusterId, node, revision, index, time, savedAt }: hf.BackupMetadata =
+  const { clusterName, clusterId, node, revision, index, clusterTime, savedAt }: hf.BackupMetadata =
     inspected;
   is<[string, string, string, number, number, number, number, number, number, number]>([
     clusterName,
@@ -154,7 +154,7 @@ export async function inspects(): Promise<void> {
     node,
     revision,
     index,
-    time,
+    clusterTime,
     savedAt,
     inspected.bytes,
     inspected.keys,

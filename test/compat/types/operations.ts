@@ -52,7 +52,7 @@ export async function looksBack(registry: hf.Registry): Promise<void> {
   const page: hf.ChangesPage = await registry.changes(options);
   is<[number, number | undefined, number]>([page.revision, page.next, page.knownAfter]);
   for (const one of page.revisions satisfies readonly hf.RevisionChanges[]) {
-    is<[number, number, string, number]>([one.revision, one.time, one.node, one.omitted]);
+    is<[number, number, string, number]>([one.revision, one.clusterTime, one.node, one.omitted]);
     for (const change of one.changes satisfies readonly hf.RegistryChange[]) {
       is<[string, Uint8Array, number]>([change.key, change.keyBytes, change.token]);
       is<(string | undefined)[]>([change.map, change.table]);

@@ -57,7 +57,6 @@ export class Machine implements hf.StateMachine {
 }
 export class Medium implements hf.BlockMedium {
   readonly kind = 'mine';
-  readonly headMayWait = false;
   readonly detectsLostTail = false;
   readonly copiesChunks = false;
   readonly markPath = '';
@@ -207,6 +206,7 @@ export const upper: hf.Codec<string> = {
   decode: (from: Uint8Array) => hf.codecs.text.decode(from),
 };
 is<hf.LogStore>(new Store());
+is<Promise<hf.LogDump>>(hf.dumpLog(hf.logStoreOn(some<hf.ByteStore>())));
 is<hf.BackedLogStore>(new hf.BackedLogStore(new Backend()));
 is<hf.LogStore[]>([
   new hf.MemoryLogStore(),

@@ -1,5 +1,5 @@
-/** The names that took the place of earlier ones, and the additions that came with them. */
-import * as hf from 'holdfast';
+/** Permissions, locks of a session, the status of machines, and the fault kit's test steps. */
+import type * as hf from 'holdfast';
 import type * as hc from 'holdfast/client';
 import * as kit from 'holdfast/jepsen-lite';
 import { call, is, some } from './options.ts';
@@ -7,18 +7,16 @@ import { call, is, some } from './options.ts';
 const node = some<hf.HoldfastNode>();
 const { registry } = node;
 
-const power: hc.ClusterPermission = some<hc.Power>();
+const power: hc.ClusterPermission = 'admin';
 const permission: hc.Permission = { kind: 'queues', to: ['read', 'write'], prefix: 'mails' };
-is<readonly hc.Right[]>([power, permission]);
+is<readonly hc.Permission[]>([power, permission]);
 await registry.access.enableAuth(call);
 await registry.access.disableAuth(call);
 is<hc.RegistryRecord | undefined>(await registry.removeTtl('k', call));
-is<readonly hc.LockQueueEntry[]>([...(await registry.lockQueue('l')), some<hc.LockPlace>()]);
+is<readonly hc.LockQueueEntry[]>(await registry.lockQueue('l'));
 const terms: hc.SessionLockOptions = { try: true, wait: '1s', metadata: '', lockDelay: '1s' };
 const shared: hc.SessionLockOptions = { mode: 'shared', limit: 2, permits: 1, ...call };
 is<hc.Lock>(await some<hc.Session>().lock('l', { ...terms, ...shared }));
-is<readonly (typeof hf.corruptData)[]>([hf.corruptDataError]);
-is<readonly (typeof hf.unusablePlace)[]>([hf.dataDirectoryError]);
 
 node.backup({ allowDiverged: true });
 is<readonly string[] | undefined>((await node.verify({ from: 'a' })).members[0]!.unserved);

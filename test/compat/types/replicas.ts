@@ -12,7 +12,6 @@ const discover: readonly hc.Discover[] = [
 ];
 const discovery: hf.DiscoveryOptions = {
   discover: discover[0]!,
-  create: new Date(),
   voters: 5,
   zone: 'a',
   handOver: '20s',
@@ -41,7 +40,7 @@ const served = {
   etcd: true,
   etcdVersion: '3.5.24',
 } satisfies hf.ServeThreadOptions;
-const replica: hf.ReplicaOptions = { ...served, create: false, registry: { sessionTtl: '1m' } };
+const replica: hf.ReplicaOptions = { ...served, registry: { sessionTtl: '1m' } };
 const thread: hf.ThreadOptions = { thread: some<Worker>(), registry: {}, log, signal };
 const stop: hf.StopOptions = { handOver: 0 };
 

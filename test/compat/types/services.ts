@@ -24,8 +24,8 @@ is<hf.RegistryNodeOptions>({ ...some<hf.RegistryNodeOptions>(), ...backups, ...s
 is<hc.ConnectOptions>({ endpoints: ['a:1'], secret: process.env['HOLDFAST_SECRET'] });
 const options: readonly hf.ServiceOptions[] = [
   { discover: 'local', data: 'data', shutdown: { drainTimeout: '5s' }, ...backups, ...secret },
-  { discover: 'dns:shop:7400', ephemeral: true, manualRecovery: true, backups: 's3://bucket' },
-  { settings: { voteDelayMs: 1 }, store: some<hf.LogStore>(), create: new Date(), voters: 3 },
+  { discover: 'dns:shop:7400', mayLoseData: true, backups: 's3://bucket' },
+  { settings: { voteDelayMs: 1 }, store: some<hf.LogStore>(), voters: 3 },
   { endpoints: ['a:1'], user: 'ada', password: 'p', registry: { sessionTtl: '10s' } },
 ];
 

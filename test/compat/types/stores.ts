@@ -56,7 +56,10 @@ export function stored(
   hf.verifyRecord('head', bytes);
   is<number>(hf.verifyBlock(1, bytes));
   hf.verifyChunk(1, 2, bytes);
-  is<hf.HoldfastError[]>([hf.corruptData('entry', '', 1), hf.unusablePlace('', new Error())]);
+  is<hf.HoldfastError[]>([
+    hf.corruptDataError('entry', '', 1),
+    hf.dataDirectoryError('', new Error()),
+  ]);
   hf.makeDirectory('');
   hf.syncDirectory('');
 }

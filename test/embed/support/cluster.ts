@@ -35,6 +35,8 @@ export async function startCluster(
         peers,
         store: new MemoryLogStore(),
         settings: SETTINGS,
+        // Many tests enable authentication without certificates.
+        insecure: true,
         ...optionsOf(id),
       }),
     ),

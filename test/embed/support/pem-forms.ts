@@ -32,7 +32,6 @@ export const LAYOUTS: Readonly<Record<string, Change>> = {
   comments: eachBlock((block) => `# Zürich, 2031\n\n${block}\n`),
   '76 columns': wrapped(76),
   'one long line': wrapped(9_999),
-  'table of Vault': (text) => `Key    Value\n---    -----\nca_chain    [${text.trim()}]\n`,
 };
 
 /** How the whole text travels. */
@@ -44,7 +43,13 @@ export const CARRIERS: Readonly<Record<string, Change>> = {
   'indented in YAML': (text) => text.replaceAll(/^/gm, '    '),
   'echo without quotes': (text) => text.replaceAll(/\s+/g, ' '),
   'newlines removed': (text) => text.replaceAll('\n', ''),
+  variable: (text) => text.replaceAll('\n', '\\n'),
+};
+
+/** Carriers that hold PEM inside another format. */
+export const WRAPPERS: Readonly<Record<string, Change>> = {
   'env file': (text) => `"${text.replaceAll('\n', '\\n')}"`,
+  'table of Vault': (text) => `Key    Value\n---    -----\nca_chain    [${text.trim()}]\n`,
   'JSON of Vault': (text) => JSON.stringify({ data: { certificate: text } }),
   'JSON in JSON': (text) => JSON.stringify(JSON.stringify(text.replaceAll('\n', '\r\n'))),
   'JSON of .NET and PHP': (text) =>
@@ -68,12 +73,14 @@ export function keyForms(pem: string): (string | Buffer)[] {
   ]);
 }
 
-/** Certificates as Windows exports them: in DER, in PKCS #7, and in UTF-16. */
-export function windowsForms(pem: string, file: string): (string | Buffer)[] {
-  const der = Buffer.concat(pem.match(BLOCK)!.map((one) => new X509Certificate(one).raw));
-  const bundle = (form: string): Buffer =>
-    execFileSync('openssl', ['crl2pkcs7', '-nocrl', '-certfile', file, '-outform', form]);
-  const utf16 = Buffer.from(`\ufeff${pem}`, 'utf16le');
-  const bigEndian = Buffer.from(utf16).swap16();
-  return [der, der.toString('base64'), bundle('DER'), bundle('PEM'), utf16, bigEndian];
+/** Certificates as Windows saves them: in UTF-16, and a single one also in DER. */
+export function windowsForms(pem: string): (string | Buffer)[] {
+  const utf16 = Buffer.from(`\ufeff${pem.replaceAll('\n', '\r\n')}`, 'utf16le');
+  const { raw } = new X509Certificate(pem);
+  const der = pem.match(BLOCK)!.length === 1 ? [raw, raw.toString('base64')] : [];
+  return [...der, utf16, Buffer.from(utf16).swap16()];
+}
+
+export function pkcs7(file: string, form: 'PEM' | 'DER'): Buffer {
+  return execFileSync('openssl', ['crl2pkcs7', '-nocrl', '-certfile', file, '-outform', form]);
 }

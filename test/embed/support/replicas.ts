@@ -1,8 +1,12 @@
 import { Holdfast, MemoryLogStore } from '../../../src/index.ts';
 import type { HoldfastNode, ReplicaOptions } from '../../../src/index.ts';
 import { freeAddresses } from '../../support/ports.ts';
+import { withInit } from './init.ts';
 
-/** Replicas in this process, with a discovery that lists those that run or start. */
+/**
+ * Replicas in this process, with a discovery that lists those that run or start. The first one gets
+ * `holdfast init`, unless `init` is false. Fewer than three need `voters: 1` to accept writes.
+ */
 export class Service implements AsyncDisposable {
   readonly listed: Set<string> = new Set();
   readonly running: Set<HoldfastNode> = new Set();
@@ -10,18 +14,21 @@ export class Service implements AsyncDisposable {
   readonly discover = (): string[] => [...this.listed];
   readonly #options: Partial<ReplicaOptions>;
   readonly #aborted = new AbortController();
+  #needsInit: boolean;
 
-  constructor(options: Partial<ReplicaOptions> = {}) {
+  constructor(options: Partial<ReplicaOptions> = {}, { init = true }: { init?: boolean } = {}) {
+    this.#needsInit = init;
     this.#options = options;
   }
 
   async start(more: Partial<ReplicaOptions> = {}): Promise<HoldfastNode> {
+    const isFirst = this.#needsInit;
+    this.#needsInit = false;
     const listen = more.listen ?? (await freeAddresses(1))[0]!;
     this.listed.add(listen);
     try {
-      const node = await Holdfast.start({
+      const options: ReplicaOptions = {
         discover: this.discover,
-        create: true,
         store: new MemoryLogStore(),
         listen,
         log: (level, line) => {
@@ -31,7 +38,9 @@ export class Service implements AsyncDisposable {
         signal: AbortSignal.any([this.#aborted.signal]),
         ...this.#options,
         ...more,
-      });
+      };
+      const starting = Holdfast.start(options);
+      const node = await (isFirst ? withInit(starting, [listen], options) : starting);
       this.running.add(node);
       return node;
     } catch (error) {

@@ -3,11 +3,11 @@ import { HoldfastError, type LogFields } from '../../../src/base/index.ts';
 import type { OpenEndpoint } from '../../../src/client/link/link.ts';
 import { RetryingLink } from '../../../src/client/link/retrying-link.ts';
 import { Leaderships } from '../../../src/embed/leaderships.ts';
-import type { Backend } from '../../../src/embed/service/backend.ts';
+import type { Backend } from '../../../src/embed/backends/backend.ts';
 import { Service } from '../../../src/embed/service/service.ts';
 import { resolveShutdown } from '../../../src/embed/shutdown/options.ts';
 import { Participant } from '../../../src/embed/shutdown/participant.ts';
-import { MemoryLogStore, type Logger } from '../../../src/index.ts';
+import type { Logger } from '../../../src/index.ts';
 import { NodeLogger } from '../../../src/node/index.ts';
 import { emptyRegistry } from '../../../src/server/index.ts';
 import { DirectNode } from '../../../src/server/lifecycle/direct-node.ts';
@@ -52,7 +52,7 @@ export class VirtualService {
     log: ignore,
     warn: this.#log.warn,
   };
-  readonly #state = emptyRegistry(resolveOptions({ ...NODE, store: new MemoryLogStore() }));
+  readonly #state = emptyRegistry(resolveOptions(NODE));
   readonly #node = new DirectNode(this.#state, 'test', this.#environment);
   readonly #leading = new Leaderships('test');
   #term = 0;
@@ -108,7 +108,7 @@ export class VirtualService {
     };
     const view = {
       leading: this.#leading,
-      localMachines: { registry: () => this.#state.view },
+      registry: () => this.#state.view,
       status: () => node.status(),
       metrics: () => [],
       renewCertificates: ignore,

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MemoryLogStore, restoreBackup } from '../../../src/index.ts';
 import { systemEnvironment } from '../../../src/node/index.ts';
 import { RegistryStateMachine } from '../../../src/registry/index.ts';
-import { readStoredRegistry } from '../../../src/server/lifecycle/stored-registry.ts';
+import { readStoredRegistry } from '../../../src/server/lifecycle/stored-state.ts';
 import { openAuthToken, sealAuthToken } from '../../../src/server/auth/auth-tokens.ts';
 import { certify, type Certified } from '../../embed/support/certificates.ts';
 import { until } from '../../support/until.ts';

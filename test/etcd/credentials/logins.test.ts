@@ -30,10 +30,10 @@ async function named(commonName: string, dnsName: string): Promise<Credential> {
 }
 
 async function addByEtcd(site: Site, name: string): Promise<void> {
-  await site.access.open();
+  await site.access.disableAuth();
   assert.equal((await site.post('/v3/auth/user/add', { name })).status, 200);
   await site.access.grantRole(name, 'root');
-  await site.access.close();
+  await site.access.enableAuth();
 }
 
 test("[ETCD-850] a user of etcd's API logs in by the common name only", async () => {

@@ -7,6 +7,7 @@ import {
   MemoryLogStore,
   type ClusterAccess,
   type HoldfastNode,
+  type LogStore,
   type RegistryNodeOptions,
 } from '../../../src/index.ts';
 import {
@@ -48,7 +49,7 @@ type OptionsOf = (id: string) => Partial<RegistryNodeOptions>;
 export class Site implements Target, AsyncDisposable {
   readonly ca: string = ROOT.cert;
   readonly nodes: Map<string, HoldfastNode> = new Map();
-  store: RegistryNodeOptions['store'] = new MemoryLogStore();
+  store: LogStore = new MemoryLogStore();
   readonly #peers: Readonly<Record<string, string>>;
   readonly #optionsOf: OptionsOf;
 
@@ -85,7 +86,7 @@ export class Site implements Target, AsyncDisposable {
     await until('the level', () => this.node.status().level?.level === (isHeld ? 3 : NEWEST_LEVEL));
     await this.access.addUser('admin', { roles: ['root'], certificate: 'admin' });
     await this.access.addUser('ada', { roles: ['root'] });
-    await this.access.close();
+    await this.access.enableAuth();
   }
 
   async #foundAtLevel3(): Promise<void> {

@@ -21,8 +21,6 @@ export const IMAGES: Readonly<Record<string, string>> = {
   'app:without-holdfast': WITHOUT_HOLDFAST,
   'app:1.0.0': LISTING,
   'app:1.0.1': LISTING,
-  'app:crash-1': crashingAfter(1),
   'app:crash-10': crashingAfter(10),
-  'app:crash-60': crashingAfter(60),
   'app:fails': LISTING.replace(SERVES, `throw new Error('a variable is missing');\n${SERVES}`),
 };

@@ -95,7 +95,8 @@ export class Kubelet {
       searchDomain: `${namespace}.svc.cluster.local`,
     };
     const { directory, guard } = this.#programs;
-    const plan = { pod, folder: join(directory, 'pods', uid), network, program };
+    const claims = join(directory, 'claims', namespace);
+    const plan = { pod, folder: join(directory, 'pods', uid), claims, network, program };
     return new PodWorker(plan, { api: this.#api, guard, log: (line) => this.onLine(pod, line) });
   }
 }

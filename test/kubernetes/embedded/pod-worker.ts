@@ -9,11 +9,13 @@ import { ApiError, type Api } from '../api.ts';
 import { until } from '../waits.ts';
 import { reportedAddress, type Pod } from './objects.ts';
 import { followProbes, pause } from './probes.ts';
-import { prepareSandbox, type Sandbox, type SandboxPlan } from './sandbox.ts';
+import { prepareSandbox, volumesOf, type Sandbox, type SandboxPlan } from './sandbox.ts';
 
 /** A kubelet restarts at once the first time. It forgets crashes after a run of ten minutes. */
 const BACK_OFF_SECONDS = [0, 10, 20, 40, 80, 160, 300];
 const FORGET_AFTER_MS = 600_000;
+/** The statuses for a missing Pod, and for one with another uid. */
+const GONE = [404, 409, 422];
 
 export interface PodTools {
   readonly api: Api;
@@ -37,12 +39,14 @@ export class PodWorker {
   crashes = 0;
   isReady = false;
   readonly #tools: PodTools;
+  readonly #volumes: readonly string[];
   readonly #sandbox: Promise<Sandbox>;
   readonly #deletion = new AbortController();
   readonly #startTime = now();
   #readyChangedAt = now();
   #state: object = {};
   #starts = 0;
+  #losesVolumes = false;
   #run: Run | undefined;
   #reports: Promise<void> = Promise.resolve();
 
@@ -50,6 +54,7 @@ export class PodWorker {
     this.pod = plan.pod;
     this.address = plan.network.address;
     this.#tools = tools;
+    this.#volumes = [...volumesOf(plan).values()];
     this.#sandbox = prepareSandbox(tools.api, plan);
     this.done = this.#live().finally(() => rmSync(plan.folder, { recursive: true, force: true }));
   }
@@ -70,6 +75,12 @@ export class PodWorker {
   destroy(): void {
     this.#deletion.abort();
     this.killContainer();
+  }
+
+  /** Also empties its volumes, before a successor can claim them. */
+  destroyWithVolumes(): void {
+    this.#losesVolumes = true;
+    this.destroy();
   }
 
   killContainer(): void {
@@ -98,9 +109,11 @@ export class PodWorker {
       this.#report({ waiting: { reason: 'CrashLoopBackOff' } });
       await pause(BACK_OFF_SECONDS[level] ?? BACK_OFF_SECONDS.at(-1)!, this.#deletion.signal);
     }
+    if (this.#losesVolumes) for (const path of this.#volumes) rmSync(path, { recursive: true });
     this.#report({ terminated: { exitCode } }, exitCode === 0 ? 'Succeeded' : 'Failed');
     await this.#reports;
-    await this.#send('DELETE', '?gracePeriodSeconds=0');
+    const preconditions = { uid: this.pod.metadata.uid };
+    await this.#send('DELETE', '', { gracePeriodSeconds: 0, preconditions });
   }
 
   async #runContainer({ options, env, script }: Sandbox): Promise<number> {
@@ -172,16 +185,17 @@ export class PodWorker {
       conditions: ['Ready', 'ContainersReady'].map((type) => ({ type, ...condition })),
       containerStatuses: [{ name, image, imageID: image, ready, restartCount, state }],
     };
-    this.#reports = this.#reports.then(() => this.#send('PATCH', '/status', { status }));
+    const body = { metadata: { uid: this.pod.metadata.uid }, status };
+    this.#reports = this.#reports.then(() => this.#send('PATCH', '/status', body));
   }
 
-  /** A Pod that was deleted by force no longer exists. */
-  async #send(method: string, suffix: string, body?: object): Promise<void> {
+  /** The Pod may no longer exist, or a successor may have its name. */
+  async #send(method: string, suffix: string, body: object): Promise<void> {
     const { namespace, name } = this.pod.metadata;
     const path = `/api/v1/namespaces/${namespace}/pods/${name}${suffix}`;
     await until(`${method} ${path}`, () =>
       this.#tools.api.text(method, path, body).catch((error: unknown) => {
-        if (error instanceof ApiError && error.status === 404) return true;
+        if (error instanceof ApiError && GONE.includes(error.status)) return true;
         this.#tools.log(`kubelet: ${String(error)}`);
         return false;
       }),

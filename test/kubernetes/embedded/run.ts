@@ -57,5 +57,5 @@ export async function runScenarios(
     await kubelet.stop();
   }
   if (failed.length > 0) throw new Error(`these scenarios have failed: ${failed.join(', ')}`);
-  return `${names.length} scenarios have healed without a person`;
+  return `${names.length} scenarios have passed`;
 }

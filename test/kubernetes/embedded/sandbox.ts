@@ -18,6 +18,8 @@ export interface Sandbox {
 export interface SandboxPlan {
   readonly pod: Pod;
   readonly folder: string;
+  /** Has a folder for each claim of the Pod's namespace. */
+  readonly claims: string;
   readonly network: PodNetwork;
   /** The program in the container's image. */
   readonly program: string;
@@ -42,18 +44,25 @@ async function valueOf(variable: Variable, api: Api, plan: SandboxPlan): Promise
   return value ?? assert.fail(`the source of the variable ${variable.name} is not supported`);
 }
 
+/** Returns the folder of each volume, by its name. */
+export function volumesOf({ pod, claims }: SandboxPlan): Map<string, string> {
+  const pairs = (pod.spec.volumes ?? []).map(({ name, persistentVolumeClaim: claim }) => {
+    assert.ok(claim, `the volume ${name} must be claimed`);
+    return [name, join(claims, claim.claimName)] as const;
+  });
+  return new Map(pairs);
+}
+
 /** Mounting needs privileges. Instead, paths in variables are rewritten. */
 export async function prepareSandbox(api: Api, plan: SandboxPlan): Promise<Sandbox> {
   const { pod, folder, network, program } = plan;
   const [{ env: variables = [], volumeMounts = [] }] = pod.spec.containers;
   mkdirSync(folder, { recursive: true });
-  for (const { name, emptyDir } of pod.spec.volumes ?? []) {
-    assert.ok(emptyDir, `the volume ${name} must be an emptyDir`);
-    mkdirSync(join(folder, name));
-  }
+  const volumes = volumesOf(plan);
+  for (const path of volumes.values()) mkdirSync(path, { recursive: true });
   const mounted = (path: string): string => {
     const mount = volumeMounts.find(({ mountPath }) => `${path}/`.startsWith(`${mountPath}/`));
-    return mount ? join(folder, mount.name, path.slice(mount.mountPath.length)) : path;
+    return mount ? join(volumes.get(mount.name)!, path.slice(mount.mountPath.length)) : path;
   };
   const script = join(folder, 'main.mjs');
   writeFileSync(script, program);

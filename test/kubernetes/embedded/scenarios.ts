@@ -1,16 +1,13 @@
-/** What happens to every team's Deployment. Each scenario must heal without a person. */
+/** What happens to every team's StatefulSet. Only `init` and lost volumes need a person. */
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../../src/client/index.ts';
 import { until } from '../waits.ts';
 import type { PodWorker } from './pod-worker.ts';
-import { manifest, type Service } from './service.ts';
+import { manifest, MAX_PODS, type Service } from './service.ts';
 
 /** Resolves to a note for the log. */
 export type Scenario = (service: Service) => Promise<string>;
 
-/** A little more than the default of `voteDelayMs`. */
-const PROVEN_MS = 65_000;
 /** A survivor may lack what was acknowledged this shortly before the others were killed. */
 const UNREPLICATED_MS = 5_000;
 
@@ -18,11 +15,9 @@ const crashesOf = (pods: readonly PodWorker[]): number =>
   pods.reduce((sum, { crashes }) => sum + crashes, 0);
 const imageOf = ({ pod }: PodWorker): string => pod.spec.containers[0].image;
 
-/** Starts the service with this many Pods, and lets them run until they have proved themselves. */
-async function establish(service: Service, replicas = 5): Promise<void> {
+async function establish(service: Service): Promise<void> {
   await service.apply();
-  await until('ready Pods', () => service.pods.every(({ isReady }) => isReady));
-  await Promise.all([service.scale(replicas), sleep(PROVEN_MS)]);
+  await service.rolledOut();
 }
 
 /** Waits until all Pods are replicas of one cluster with a leader, and with all its voters. */
@@ -34,7 +29,7 @@ async function healed(service: Service, image = 'app:1.0.0'): Promise<string> {
   const rows = await until('a cluster of all Pods', async () => {
     const all = await service.status();
     const voters = all.filter(({ replica }) => replica?.role === 'voter');
-    const isWhole = all.length === pods.length && voters.length === Math.min(3, pods.length);
+    const isWhole = all.length === pods.length && voters.length === 3;
     return isWhole && all.some(({ role }) => role === 'leader') && all;
   });
   assert.equal(new Set(rows.map(({ clusterId }) => clusterId)).size, 1, 'there is one cluster');
@@ -60,18 +55,19 @@ async function undisturbed(service: Service, image?: string): Promise<string> {
   return note;
 }
 
-/** The old Pods have the labels of the Deployment's selector, which cannot change. */
+/** The Pods of a Deployment without Holdfast serve until the StatefulSet is ready. */
 async function firstRollout(service: Service): Promise<string> {
-  const { selector } = manifest('deployment').spec as { selector: { matchLabels: object } };
+  const { selector } = manifest('statefulset').spec as { selector: { matchLabels: object } };
   const containers = [{ name: 'app', image: 'app:without-holdfast' }];
   const spec = { containers, automountServiceAccountToken: false };
   const template = { metadata: { labels: selector.matchLabels }, spec };
   await service.api.call('POST', `/apis/apps/v1/namespaces/${service.namespace}/deployments`, {
     metadata: { name: 'app' },
-    spec: { replicas: 5, selector, template },
+    spec: { replicas: 3, selector, template },
   });
-  await service.rolledOut();
+  await until('the old Pods', () => service.pods.filter(({ isReady }) => isReady).length === 3);
   await service.apply();
+  await service.kubectl('delete', 'deployment/app');
   return undisturbed(service);
 }
 
@@ -81,14 +77,10 @@ async function deploy(service: Service): Promise<string> {
   return undisturbed(service, 'app:1.0.1');
 }
 
-/** To save time, each of the three deploys replaces three Pods at once. */
 async function newSecret(service: Service): Promise<string> {
   const { firstSecret: old, discover } = service;
   const next = old.toUpperCase();
-  await service.apply();
-  const spec = { replicas: 3, minReadySeconds: 0, strategy: { rollingUpdate: { maxSurge: 3 } } };
-  await service.kubectl('patch', 'deployment/app', '-p', JSON.stringify({ spec }));
-  await service.rolledOut();
+  await establish(service);
   for (const secret of [`${old},${next}`, `${next},${old}`, next])
     await service.deploySecret(secret);
   await assert.rejects(connect({ discover, secret: old }), /another secret/);
@@ -97,33 +89,35 @@ async function newSecret(service: Service): Promise<string> {
   return undisturbed(service);
 }
 
-/** The team rolls back after four crashes. */
-async function crashingRelease(service: Service, seconds: number): Promise<string> {
+/** A StatefulSet replaces no further Pod while one crashes, so the team deletes the bad ones. */
+async function crashingRelease(service: Service): Promise<string> {
   await establish(service);
-  await service.release(`crash-${seconds}`);
+  await service.release('crash-10');
   await until('four crashes', () => crashesOf(service.everyPod) >= 4);
-  const left = service.pods.filter((pod) => imageOf(pod) === 'app:1.0.0').length;
-  await service.kubectl('rollout', 'undo', 'deployment/app');
-  return `${left} old Pods were left; ${await healedWithoutLoss(service)}`;
+  const bad = service.pods.filter((pod) => imageOf(pod) !== 'app:1.0.0');
+  await service.kubectl('rollout', 'undo', 'statefulset/app');
+  const names = bad.map(({ pod }) => pod.metadata.name);
+  await service.kubectl('delete', 'pod', ...names, '--wait=false', '--ignore-not-found');
+  return `${bad.length} Pods had the release; ${await healedWithoutLoss(service)}`;
 }
 
 /** Starts three Pods, and resolves to the leader and one other. */
 async function majorityOfThree(service: Service): Promise<PodWorker[]> {
-  await establish(service, 3);
+  await establish(service);
   await healed(service);
   const { endpoint } = (await service.status()).find(({ role }) => role === 'leader')!;
   const isLeader = ({ address }: PodWorker): boolean => endpoint.startsWith(`${address}:`);
   return [service.pods.find(isLeader)!, service.pods.find((pod) => !isLeader(pod))!];
 }
 
-async function killedPods(service: Service): Promise<string> {
+/** [DURABLE-3] */
+async function lostVolumes(service: Service): Promise<string> {
   const victims = await majorityOfThree(service);
-  const names = victims.map(({ pod }) => pod.metadata.name);
   const killedAtMs = performance.now();
-  // A kubelet would still send SIGTERM after a deletion by force, and allow a hand-over.
-  for (const victim of victims) victim.destroy();
-  await service.kubectl('delete', 'pod', ...names, '--force', '--ignore-not-found');
-  await until('new Pods', () => service.pods.length === 3);
+  for (const victim of victims) victim.destroyWithVolumes();
+  const words = await service.advised('recover');
+  const printed = await until('the report', () => service.holdfast(...words));
+  await service.holdfast(...words, '--abandon', /--abandon (\S+)$/m.exec(printed)![1]!);
   const note = await healed(service);
   const lost = await service.writer.lost();
   const mustBeKept = lost.filter(({ atMs }) => Math.abs(atMs - killedAtMs) > UNREPLICATED_MS);
@@ -157,38 +151,44 @@ async function killedContainers(service: Service): Promise<string> {
   return note;
 }
 
+/** [DURABLE-4] At zero, only the volumes have the data. */
 async function scaling(service: Service): Promise<string> {
-  await establish(service, 2);
-  await service.scale(10);
+  await establish(service);
+  await service.scale(MAX_PODS);
   await healed(service);
-  await service.scale(2);
-  return undisturbed(service);
+  await service.scale(3);
+  await undisturbed(service);
+  await service.scale(0);
+  await service.scale(3);
+  return healedWithoutLoss(service);
 }
 
-/** The one replica must serve throughout its successor's crash loop. */
+/** The two other replicas must serve throughout the crash loop of the first new Pod. */
 async function failingSuccessor(service: Service): Promise<string> {
-  await establish(service, 1);
-  const [only] = service.pods;
+  await establish(service);
   await service.release('fails');
   await until('three crashes', () => crashesOf(service.everyPod) >= 3);
   await service.writer.progress();
-  await service.kubectl('rollout', 'undo', 'deployment/app');
+  const old = service.pods.filter((pod) => imageOf(pod) === 'app:1.0.0');
+  assert.equal(old.length, 2, 'the rollout has gone on');
+  await service.kubectl('rollout', 'undo', 'statefulset/app');
   const note = await healedWithoutLoss(service);
-  assert.ok(service.pods[0] === only && only?.crashes === 0, 'the old Pod has ended');
+  assert.ok(
+    old.every(({ isDeleted, crashes }) => !isDeleted && crashes === 0),
+    'an old Pod has ended',
+  );
   assert.equal(service.writer.failures, 0, 'writes have failed');
   return note;
 }
 
 /** The longest come first, since several run at a time. */
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
-  'crash-60': (service) => crashingRelease(service, 60),
-  deploy,
-  'killed-containers': killedContainers,
-  'killed-pods': killedPods,
-  'first-rollout': firstRollout,
-  scaling,
-  'crash-10': (service) => crashingRelease(service, 10),
-  'failing-successor': failingSuccessor,
   'new-secret': newSecret,
-  'crash-1': (service) => crashingRelease(service, 1),
+  scaling,
+  'crashing-release': crashingRelease,
+  'killed-containers': killedContainers,
+  'lost-volumes': lostVolumes,
+  deploy,
+  'failing-successor': failingSuccessor,
+  'first-rollout': firstRollout,
 };

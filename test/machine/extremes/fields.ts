@@ -54,7 +54,7 @@ export function rangeQuery(s: Source): RangeQuery {
   if (s.flag()) return plain;
   const select = {
     countOnly: s.flag(),
-    sortBy: s.pick(['key', 'version', 'createRevision', 'modRevision', 'value'] as const),
+    sortBy: s.pick(['key', 'version', 'createRevision', 'modRevision', 'value', 'number'] as const),
     descending: s.flag(),
     minModRevision: s.whole(0) as Revision,
     maxModRevision: revision(s),

@@ -37,6 +37,7 @@ const GENERATORS: Generators = {
   timeline: (s) => ({ time: s.maybe(() => s.whole(1000)) }),
   changes: (s) => ({ ...range(s), before: revision(s), after: revision(s), limit: limit(s) }),
   authors: (s) => ({ revisions: revisions(s) }),
+  grants: (s) => ({ holders: s.list(1000, 3, () => GENERATORS.lockPlace(s)) }),
   owners: (s) => ({ sessions: sessions(s), revisions: revisions(s) }),
   treeHash: tree,
   treeBucket: (s) => ({ ...tree(s), level: s.whole(0), bucket: s.whole(0) }),

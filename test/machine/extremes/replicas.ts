@@ -24,8 +24,10 @@ export interface Applied {
 
 /**
  * Measures the time of `work` itself, as the lower of two upper bounds. The processor time leaves
- * out other processes. The elapsed time less the full garbage collections leaves out V8's other
- * threads, and pauses whose length depends on the heap of the whole test, whichever step they hit.
+ * out other processes. The elapsed time less the garbage collections of earlier work leaves out
+ * V8's other threads, and pauses that hit any step. Those are the full collections and the first
+ * scavenge, which takes from 20 to 400 ms for the same objects in a virtual machine. Work that
+ * fills the young generation by itself pays for its further scavenges.
  */
 export function timed<T>(work: () => T): { readonly value: T; readonly ms: number } {
   const collections = new GCProfiler();
@@ -35,8 +37,12 @@ export function timed<T>(work: () => T): { readonly value: T; readonly ms: numbe
   const value = work();
   let elapsedMs = performance.now() - begun;
   const { user, system } = process.cpuUsage(before);
-  for (const { gcType, cost } of collections.stop().statistics) {
-    if (gcType === 'MarkSweepCompact') elapsedMs -= cost / 1000;
+  const pauses = collections.stop().statistics;
+  const firstScavenge = pauses.find(({ gcType }) => gcType === 'Scavenge');
+  for (const pause of pauses) {
+    if (pause.gcType === 'MarkSweepCompact' || pause === firstScavenge) {
+      elapsedMs -= pause.cost / 1000;
+    }
   }
   return { value, ms: Math.min(elapsedMs, (user + system) / 1000) };
 }

@@ -62,6 +62,7 @@ function compare(s: Source): TxnCompare {
   const target = s.pick(['version', 'createRevision', 'modRevision', 'session'] as const);
   if (s.flag()) return { ...common, target, operand: revision(s) };
   if (s.flag()) return { ...common, target: 'lease', operand: lease(s) };
+  if (s.flag()) return { ...common, target: 'number', operand: s.pick([0, -1.5, NaN, Infinity]) };
   return { ...common, target: 'value', operand: value(s) };
 }
 

@@ -5,8 +5,8 @@ import { decodeCommand, decodeTimer, type TimerHeader } from '../../../src/regis
 import { responseOf, resultOf, type Rig } from '../../registry/rig.ts';
 import { notesOf, scriptedRig } from './scripted.ts';
 
-export function calendarRig(date: string): Rig {
-  const rig = scriptedRig();
+export function calendarRig(date: string, level?: number): Rig {
+  const rig = scriptedRig(level);
   setClock(rig, date);
   rig.machine.leaderSide.elected(rig.time);
   return rig;

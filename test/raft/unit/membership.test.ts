@@ -121,8 +121,8 @@ function reversed(membership: Membership): Membership {
   };
 }
 
-test('[RAFT-11] equal memberships have equal bytes, which decode to the same membership', () => {
-  fc.assert(
+test('[RAFT-11] equal memberships have equal bytes, which decode to the same', async () => {
+  await fc.assert(
     fc.property(someMembership, (membership) => {
       const bytes = encodeMembership(membership);
       const back = decodeMembership(bytes);
@@ -162,6 +162,16 @@ test('[RAFT-11] bytes that contradict themselves are rejected', () => {
   assert.throws(() => decodeEdited({ level: 2 }, '\x03\x02', '\x03\x03'), /version 3 at level 3/);
   const newer = { name: 'NewerFormatError' };
   assert.throws(() => decodeEdited({ level: 3 }, '\x04\x03', '\x04\x63'), newer);
+});
+
+test('[DURABLE-8] the seal outlasts the encoding, and changes of the members', () => {
+  for (const seal of ['open', 'closed'] as const) {
+    const sealed = firstStep(ABC, { ...ABC, level: 8, machineVersion: 2, seal });
+    const changed = finalStep(firstStep(sealed, target(['a', 'b'])));
+    const back = decodeMembership(encodeMembership(changed));
+    assert.deepEqual([back.seal, back.machineVersion], [seal, 2]);
+    assert.equal(sameMembership(sealed, { ...ABC, level: 8, machineVersion: 2 }), false);
+  }
 });
 
 test('[RAFT-11] the encoding is the one that earlier releases wrote', () => {

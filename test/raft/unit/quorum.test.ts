@@ -62,8 +62,8 @@ function checkJoint(voters: NodeId[], outgoing: NodeId[], values: number[]): voi
   assert.equal(quorumValue(voters, outgoing, valueOf), expected);
 }
 
-test('[RAFT-70] a joint quorum is a majority of each set, not of the union', () => {
-  fc.assert(fc.property(someVoters, someVoters, nineValues, checkJoint));
+test('[RAFT-70] a joint quorum is a majority of each set, not of the union', async () => {
+  await fc.assert(fc.property(someVoters, someVoters, nineValues, checkJoint));
   // Four of the union's six, but only one of the outgoing three.
   const reached = new Set(ids('a', 'b', 'c', 'd'));
   const valueOf = (id: NodeId): number => (reached.has(id) ? 5 : 1);
@@ -97,9 +97,9 @@ function checkJointVote(voters: NodeId[], outgoing: NodeId[], responded: string[
   assert.equal(voteOutcome(voters, outgoing, votes), expected);
 }
 
-test('[RAFT-3] a joint election is won in both sets and lost in either', () => {
+test('[RAFT-3] a joint election is won in both sets and lost in either', async () => {
   const responses = fc.array(fc.constantFrom('yes', 'no', 'none'), { minLength: 9, maxLength: 9 });
-  fc.assert(fc.property(someVoters, someVoters, responses, checkJointVote));
+  await fc.assert(fc.property(someVoters, someVoters, responses, checkJointVote));
 });
 
 test("[RAFT-3] an election without voters is lost, and only voters' responses count", () => {

@@ -70,8 +70,8 @@ const step = fc.record({
   by: fc.nat(6),
 });
 
-test('[RAFT-8] the log in memory and on disk agrees with a simple model', () => {
-  fc.assert(
+test('[RAFT-8] the log in memory and on disk agrees with a simple model', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const log = new RaftLog(fresh(MEMBERSHIP));
       const naive = new NaiveLog();

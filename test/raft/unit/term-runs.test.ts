@@ -45,8 +45,8 @@ const actions = fc.array(
   { maxLength: 30 },
 );
 
-test('[RAFT-7] term runs give the same terms as a full list', () => {
-  fc.assert(
+test('[RAFT-7] term runs give the same terms as a full list', async () => {
+  await fc.assert(
     fc.property(actions, (steps) => {
       const runs = new TermRuns({ first: at(0), term: inTerm(0) }, [], at(0));
       const model: Model = { base: 0, terms: [0] };

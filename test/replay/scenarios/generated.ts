@@ -13,8 +13,12 @@ function openSessions(log: Recorder): void {
   for (let i = 0; i < 4; i++) log.session();
 }
 
-function writeSteps(log: Recorder, seed: number, logins: readonly number[] = []): void {
-  const steps = fc.sample(anyStep, { seed, numRuns: STEPS, unbiased: true });
+async function writeSteps(
+  log: Recorder,
+  seed: number,
+  logins: readonly number[] = [],
+): Promise<void> {
+  const steps = await fc.sample(fc.noBias(anyStep), { seed, numRuns: STEPS });
   for (let first = 0; first < STEPS; first += 50) {
     log.withoutCheckpoints(() => {
       for (const [i, { header, command, advanceMs }] of steps.slice(first, first + 50).entries()) {
@@ -28,13 +32,13 @@ function writeSteps(log: Recorder, seed: number, logins: readonly number[] = [])
   }
 }
 
-function unrestricted(log: Recorder): void {
+async function unrestricted(log: Recorder): Promise<void> {
   openSessions(log);
-  writeSteps(log, log.level);
+  await writeSteps(log, log.level);
 }
 
 /** Guests, which own the first sessions, and a user take turns. Each lacks some permissions. */
-function restricted(log: Recorder): void {
+async function restricted(log: Recorder): Promise<void> {
   openSessions(log);
   const kinds = ['keys', 'maps', 'tables'] as const;
   const [guest, role] = (['write', 'read'] as const).map((verb) => {
@@ -47,7 +51,7 @@ function restricted(log: Recorder): void {
   const [, login] = addUser(log, 'u', [role!]);
   addUser(log, 'admin', [ROOT.id]);
   log.expect('rights', setGuest([guest!]));
-  writeSteps(log, 100 + log.level, [0, 0, login]);
+  await writeSteps(log, 100 + log.level, [0, 0, login]);
 }
 
 export const GENERATED: readonly Scenario[] = [

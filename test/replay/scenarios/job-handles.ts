@@ -150,6 +150,9 @@ function retention(log: Recorder): void {
     for (const chars of [resultChars + 1, resultChars])
       end(log, a, claims, outcome, 0, '', text(chars));
   }
+  added(log, { key: 'lost result' });
+  const unkept = claim(log, a, keep);
+  for (const chars of [textChars + 1, textChars]) end(log, a, unkept, 'done', 0, text(chars), '');
   for (const afterMs of [39_999, 2, 59_998, 1, 99_999, 1]) {
     log.time += afterMs;
     claim(log, a, keep);

@@ -157,8 +157,8 @@ function permissions(log: Recorder): void {
 }
 
 /** Seeded commands of three workers, for interactions that no script foresees. */
-function random(log: Recorder, seed: number): void {
-  const numbers = fc.sample(fc.nat(), { seed, numRuns: 5000, unbiased: true });
+async function random(log: Recorder, seed: number): Promise<void> {
+  const numbers = await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 5000 });
   const pick = <T>(all: readonly T[]): T => all[numbers.pop()! % all.length]!;
   const sessions = [...begin(log), log.session()];
   const claimed: JobClaims[] = [{ runs: [], nextInMs: null }];

@@ -101,9 +101,12 @@ function schedules(log: Recorder): void {
     '@every 5m',
     'Mon 09:00',
     '@dayly',
+    '0 0 30 2 *',
+    '0 0 L-2 * *',
     cron(257),
     cron(256),
     ...['no zone', text(257), text(256)].map((timeZone) => ({ cron: '@daily', timeZone })),
+    ...['Europe/Berln', 'Germany/Berlin'].map((timeZone) => ({ cron: '@daily', timeZone })),
     { cron: '@daily', missed: 'some' },
     { cron: '@daily', unknown: 1 },
   ];

@@ -1,5 +1,10 @@
 /** The compares and operations of transactions. */
-import { MAX_TXN_DEPTH, type Revision, type TxnOp } from '../../../src/registry/index.ts';
+import {
+  MAX_TXN_DEPTH,
+  type KeyRange,
+  type Revision,
+  type TxnOp,
+} from '../../../src/registry/index.ts';
 import { get, lock, oneKey, put, range, remove, selected, text, times } from '../commands.ts';
 import { txn, under } from '../commands.ts';
 import { toBytes } from '../log-file.ts';
@@ -97,9 +102,32 @@ function counts(log: Recorder): void {
   }
 }
 
+function compared(keys: KeyRange): TxnOp[] {
+  return (['equal', 'notEqual', 'less', 'greater'] as const).flatMap((operator) =>
+    [-12, 9, 39.5].map((operand) => txn([], [{ ...keys, operator, target: 'number', operand }])),
+  );
+}
+
+/** Compares and sorts values as numbers, at the edges of what counts as one. */
+function numericValues(log: Recorder): void {
+  const [largest, zeros] = [`${Number.MAX_SAFE_INTEGER}`, '0'.repeat(1024)];
+  const whole = ['9', '100', '-12', '-0', '009', largest, zeros];
+  const others = ['x', '', '1.5', `${largest}0`, `${zeros}1`];
+  log.expect('txn', txn([...compared(oneKey('absent')), ...compared(ALL)]));
+  for (const [i, value] of [...whole, ...others].entries()) {
+    log.each([put(`k/${i}`, value), txn(compared(oneKey(`k/${i}`))), txn(compared(ALL))]);
+  }
+  const sortBy = 'number';
+  log.expect(
+    'txn',
+    txn([selected(ALL, { sortBy }), selected(ALL, { sortBy, descending: true }, 7)]),
+  );
+}
+
 export const TRANSACTIONS: readonly Scenario[] = [
   { name: 'compares', since: 1, write: compares },
   { name: 'operations', since: 1, write: operations },
   { name: 'ranges', since: 1, write: ranges },
   { name: 'counts at a revision', since: 7, write: counts },
+  { name: 'numeric values', since: 8, write: numericValues },
 ];

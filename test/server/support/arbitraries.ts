@@ -151,7 +151,7 @@ export const anyResponse: fc.Arbitrary<Response> = fc.oneof(
       node: line,
       revision: count,
       index: count,
-      time: count,
+      clusterTime: count,
     }),
   }),
   fc.record({ type: kind('backupChunk'), id, payload: bytes }),

@@ -2,12 +2,20 @@ import { createServer, type Server } from 'node:net';
 import { once } from 'node:events';
 import { MemoryLogStore } from '../../../src/log-store/index.ts';
 import type { Channel, ChannelEvents, Request, Response } from '../../../src/protocol/index.ts';
-import { startServer, type RunningServer, type ServerOptions } from '../../../src/server/index.ts';
+import { NodeLogger } from '../../../src/node/index.ts';
+import { startServer as start } from '../../../src/server/index.ts';
+import type { RunningServer, ServerOptions } from '../../../src/server/index.ts';
+import { resolveOptions } from '../../../src/server/lifecycle/server-options.ts';
 import { freePorts } from '../../support/ports.ts';
 import { until } from '../../support/until.ts';
 
 /** Quick elections, yet patient enough for a busy machine. */
 const SETTINGS = { tickMs: 20, heartbeatMs: 60, electionTimeoutMs: 400 };
+
+export async function startServer(options: ServerOptions): Promise<RunningServer> {
+  const { store, signal } = options;
+  return await start(resolveOptions(options), { store, signal, log: new NodeLogger(options) });
+}
 
 /** Something that holds a port until it is closed. */
 export async function occupyPort(): Promise<{ port: number; server: Server }> {
@@ -36,7 +44,9 @@ export class TestCluster {
       ids.map(async (id) => {
         const store = new MemoryLogStore();
         const own = typeof more === 'function' ? more(id) : more;
-        const options = { id, listen: peers[id]!, peers, store, settings: SETTINGS, ...own };
+        // Many tests enable authentication without certificates.
+        const common = { peers, store, settings: SETTINGS, insecure: true };
+        const options = { id, listen: peers[id]!, ...common, ...own };
         cluster.options.set(id, options);
         await cluster.run(id);
       }),

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import type { NodeId } from '../../../src/node/index.ts';
+import { NEWEST_LEVEL } from '../../../src/base/index.ts';
 import {
   decodeResponse,
   frameRequest,
@@ -23,6 +23,7 @@ import {
   type ClientWelcome,
 } from '../../../src/wire/index.ts';
 import { TestService, type ServiceSetup } from './service.ts';
+import { identityOf } from '../../transport/support/recorder.ts';
 
 const DEADLINE_MS = 20_000;
 const MAX_FRAME_BYTES = 64 * 1024 * 1024;
@@ -63,16 +64,13 @@ export class NetworkService extends TestService {
   static async start(setup: ServiceSetup = {}): Promise<NetworkService> {
     const made = new NetworkService(setup);
     await made.transport.start({
-      identity: () => ({
-        id: 'a' as NodeId,
-        clusterName: 'test-cluster',
-        clusterId: 'cluster',
-        storeId: 'store',
-        address: made.transport.address(),
-        foundingPeers: '',
-        configuration: '',
-        founding: undefined,
-      }),
+      identity: () =>
+        identityOf('a', {
+          clusterName: 'test-cluster',
+          clusterId: 'cluster',
+          storeId: 'store',
+          address: made.transport.address(),
+        }),
       admit: () => undefined,
       peerSeen: () => undefined,
       message: () => undefined,
@@ -115,7 +113,12 @@ export class NetworkClient {
     const { host, port } = parseAddress(service.transport.address());
     const socket = connect(port, host);
     await once(socket, 'connect');
-    const hello = { clientProtocolVersion: CLIENT_PROTOCOL_VERSION, clusterName: '', ...more };
+    const hello = {
+      clientProtocolVersion: CLIENT_PROTOCOL_VERSION,
+      newestLevel: NEWEST_LEVEL,
+      clusterName: '',
+      ...more,
+    };
     const payload = encodeClientHello(hello);
     return new Promise((resolve, reject) => {
       const options = { timeoutMs: DEADLINE_MS, setTimer };

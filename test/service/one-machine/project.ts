@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { readHolder, type Holder } from '../../../src/log-store/lock/holder-file.ts';
 import { connect, type HoldfastClient } from '../../../src/index.ts';
+import { setRoute } from '../../../src/wire/index.ts';
+import { runInit } from '../../support/init.ts';
 import { THREAD_VARIABLE } from '../../support/thread-variable.ts';
 import { untilWith } from '../../support/until.ts';
 
@@ -40,6 +42,7 @@ export class Project implements AsyncDisposable {
   readonly path: string = mkdtempSync(join(tmpdir(), 'holdfast-project-'));
   readonly #secret: string | undefined;
   readonly #children: Child[] = [];
+  readonly #routed: string[] = [];
 
   constructor(secret?: string) {
     this.#secret = secret;
@@ -51,13 +54,20 @@ export class Project implements AsyncDisposable {
     writeFileSync(join(this.path, name), text);
   }
 
+  /** The variables with which production uses the project's default folder. */
+  oneMachine(): NodeJS.ProcessEnv {
+    mkdirSync(join(this.path, '.holdfast'), { recursive: true });
+    return { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: join(this.path, '.holdfast/shop') };
+  }
+
   /** Starts Node.js in the project, or in a folder of it. */
   start(args: string[] = [this.program], variables: NodeJS.ProcessEnv = {}, folder = ''): Child {
     return this.spawn([process.execPath, ...args], variables, folder);
   }
 
   spawn([command, ...args]: string[], variables: NodeJS.ProcessEnv = {}, folder = ''): Child {
-    const closed = this.#secret && { HOLDFAST_SECRET: this.#secret, HOLDFAST_DISCOVER: 'local' };
+    const place = 'HOLDFAST_DISCOVER' in variables ? {} : this.#secret && this.oneMachine();
+    const closed = this.#secret && { HOLDFAST_SECRET: this.#secret, ...place };
     const env = { PATH: process.env['PATH'], ...THREAD_VARIABLE, ...closed, ...variables };
     const started = spawn(command!, args, { cwd: join(this.path, folder), env });
     const child: Child = {
@@ -72,6 +82,11 @@ export class Project implements AsyncDisposable {
     }
     this.#children.push(child);
     return child;
+  }
+
+  /** Begins the cluster of replicas that have been started. */
+  init(discover: readonly string[]): Promise<void> {
+    return runInit({ discover, cluster: 'shop', secret: this.#secret });
   }
 
   /** Starts processes at once, and resolves when all of them write. */
@@ -117,8 +132,10 @@ export class Project implements AsyncDisposable {
   }
 
   connect(): Promise<HoldfastClient> {
-    const endpoints = [this.holder()!.address];
-    return connect({ endpoints, secret: this.#secret, requestTimeout: '1m' });
+    const { address, portKey } = this.holder()!;
+    setRoute(address, { portKey });
+    this.#routed.push(address);
+    return connect({ endpoints: [address], secret: this.#secret, requestTimeout: '1m' });
   }
 
   /** Checks all writes and dates, and the locks of the living. Returns the number of writes. */
@@ -148,6 +165,7 @@ export class Project implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    for (const address of this.#routed) setRoute(address, {});
     for (const child of this.#children) child.kill('SIGKILL');
     await Promise.all(this.#children.map(({ ended }) => ended));
     rmSync(this.path, { recursive: true, force: true, maxRetries: 3 });

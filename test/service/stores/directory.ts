@@ -15,7 +15,8 @@ import { whileOpen } from '../../../src/log-store/fill/fill-store.ts';
 import { contentIn, readContent } from '../../../src/log-store/fill/store-content.ts';
 import type { LogStore } from '../../../src/log-store/index.ts';
 import type { NodeId, Term } from '../../../src/raft/index.ts';
-import { ServiceStore, type StoreOption } from '../../../src/stores/service-store.ts';
+import { DirectoryStore, type StoreOption } from '../../../src/stores/directory-store.ts';
+import type { Start } from '../../../src/stores/start-rule.ts';
 
 /** Beginning with the file store, these make each of the six swaps once. */
 export const TOUR: readonly DurableKind[] = ['sqlite', 'level', 'file', 'level', 'sqlite', 'file'];
@@ -31,8 +32,9 @@ export class Directory {
   }
 
   /** Stands for a process that starts now. */
-  process(option?: StoreOption, data: string = this.data): ServiceStore {
-    return new ServiceStore(data, option, (level, line) => this.#lines.push(`${level}: ${line}`));
+  process(option?: StoreOption, data: string = this.data, start: Start = {}): DirectoryStore {
+    const log = (level: string, line: string) => this.#lines.push(`${level}: ${line}`);
+    return new DirectoryStore(data, option, start, log);
   }
 
   /** Returns the lines since the last call. */
@@ -52,9 +54,9 @@ export class Directory {
   }
 
   /** Asserts that a process gets all data of the last `write`. Resolves to its store's kind. */
-  async kindFor(process: ServiceStore): Promise<string> {
+  async kindFor(process: DirectoryStore): Promise<string> {
     await process.check();
-    const store = await process.prepare(0);
+    const store = await process.prepare(true);
     assert.equal(await contentOf(store), this.#content);
     return store.kind;
   }

@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { BackedLogStore } from '../../../dist/src/log-store/index.js';
-import { ServiceStore } from '../../../dist/src/stores/service-store.js';
+import { DirectoryStore } from '../../../dist/src/stores/directory-store.js';
 
 const [data, kind, step] = process.argv.slice(2);
 let left = Number(step);
@@ -30,5 +30,5 @@ for (const name of ['write', 'saveSnapshot']) {
 
 // Exceeding `ulimit -f` then fails the write, and does not end the process.
 process.on('SIGXFSZ', () => undefined);
-const store = await new ServiceStore(data, kind, console.log).prepare(0);
+const store = await new DirectoryStore(data, kind, {}, console.log).prepare(true);
 console.log(`uses ${store.kind}`);

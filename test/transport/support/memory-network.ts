@@ -1,7 +1,7 @@
 /** Connects nodes of one process without sockets. */
 import { HoldfastError } from '../../../src/base/index.ts';
 import type { NodeId } from '../../../src/raft/index.ts';
-import { FrameDecoder, OutgoingBatch, PROTOCOL_VERSION } from '../../../src/wire/index.ts';
+import { FrameDecoder, OutgoingBatch } from '../../../src/wire/index.ts';
 import { checkPeer, recheckPeer } from '../../../src/transport/admission.ts';
 import type {
   PeerIdentity,
@@ -131,11 +131,11 @@ function linkName(from: NodeId, to: NodeId): string {
 
 function roundTrip(message: PeerMessage): PeerMessage {
   const batch = new OutgoingBatch(Number.MAX_SAFE_INTEGER);
-  encodePeerMessage(batch, message, PROTOCOL_VERSION);
+  encodePeerMessage(batch, message);
   const decoder = new FrameDecoder({ maxFrameBytes: Number.MAX_SAFE_INTEGER });
   for (const chunk of batch.take()) decoder.push(chunk.slice());
   const { from, to } = message;
-  return decodePeerMessage(decoder.next()!, { from, to, version: PROTOCOL_VERSION })!;
+  return decodePeerMessage(decoder.next()!, { from, to })!;
 }
 
 export interface MemoryTransportOptions {

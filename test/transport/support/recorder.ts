@@ -1,4 +1,5 @@
 /** A node's side of a transport, which records every callback. */
+import { NEWEST_LEVEL, RELEASE } from '../../../src/base/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../src/raft/index.ts';
 import type {
   PeerIdentity,
@@ -22,6 +23,22 @@ export function identityOf(name: string, changes: Partial<PeerIdentity> = {}): P
     foundingPeers: '',
     configuration: '',
     founding: undefined,
+    release: {
+      release: RELEASE,
+      newestLevel: NEWEST_LEVEL,
+      holdsLevel: false,
+      proposedConfiguration: undefined,
+    },
+    start: {
+      startId: `start-${name}`,
+      uptimeMs: 1,
+      position: { lastTerm: 1, lastIndex: 1, term: 1 },
+      firstIndex: 0,
+      promisedMs: 400,
+      agreement: '',
+      listenerStoreId: undefined,
+      electionTimeoutMs: 400,
+    },
     ...changes,
   };
 }

@@ -1,5 +1,6 @@
 /** A peer that follows no rules: raw sockets to a node. */
 import { connect, type Socket } from 'node:net';
+import { NEWEST_LEVEL } from '../../../src/base/index.ts';
 import { encodeIdentity } from '../../../src/transport/identity-codec.ts';
 import type { PeerIdentity } from '../../../src/transport/index.ts';
 import {
@@ -9,16 +10,18 @@ import {
   HelloReader,
   PROTOCOL_VERSION,
   parseAddress,
+  type ClientHello,
   type StreamKind,
 } from '../../../src/wire/index.ts';
 
-export const CLIENT_HELLO = {
-  clientProtocolVersion: CLIENT_PROTOCOL_VERSION as number,
+export const CLIENT_HELLO: ClientHello = {
+  clientProtocolVersion: CLIENT_PROTOCOL_VERSION,
+  newestLevel: NEWEST_LEVEL,
   clusterName: 'test',
 };
 
 /** The first message of a client. */
-export function clientHello(changes: Partial<typeof CLIENT_HELLO> = {}): Uint8Array {
+export function clientHello(changes: Partial<ClientHello> = {}): Uint8Array {
   const payload = encodeClientHello({ ...CLIENT_HELLO, ...changes });
   return encodeHello({ streamKind: 'client', version: PROTOCOL_VERSION, payload });
 }

@@ -6,7 +6,6 @@ import type { PeerMessage } from '../../../src/transport/index.ts';
 import {
   acceptHello,
   FIRST_FREE_KIND,
-  PROTOCOL_VERSION,
   readHello,
   receiveFrames,
   type FrameDecoder,
@@ -77,7 +76,7 @@ export class StuckServer {
       frame: (frame) => {
         if (frame.kind < FIRST_FREE_KIND) return;
         const [from, to] = [nodeId('a'), nodeId(this.#name)];
-        this.received.push(decodePeerMessage(frame, { from, to, version: PROTOCOL_VERSION })!);
+        this.received.push(decodePeerMessage(frame, { from, to })!);
       },
       closed: () => undefined,
     });

@@ -1,4 +1,4 @@
-/** A state machine with a schedule, random values and work that fails, from release 0.4.0 on. */
+/** A state machine with a schedule, random values and work that fails. */
 import type { HoldfastNode, StateMachineDefinition } from '../../../src/index.ts';
 import type { Release } from './jobs.ts';
 

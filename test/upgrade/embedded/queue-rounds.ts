@@ -4,7 +4,6 @@ import type { JobDetails, JobRun, Jobs } from '../../../src/index.ts';
 import type { Until } from './chore-rounds.ts';
 
 /** Earlier releases have no queues and schedules of their own. */
-export const FIRST_WITH_QUEUES = '0.5.0';
 /** The names of the queue and the schedule begin with this. */
 export const ROUNDS = 'rounds/';
 

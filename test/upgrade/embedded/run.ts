@@ -1,6 +1,5 @@
 /** Upgrades embedded nodes that have state machines, users, a quota and leases, under load. */
 import assert from 'node:assert/strict';
-import { gte } from 'semver';
 import { Guard } from '../../../jepsen-lite/real/guard.ts';
 import { NEWEST_LEVEL } from '../../../src/base/index.ts';
 import { connect, type HoldfastClient, type Jobs } from '../../../src/client/index.ts';
@@ -15,13 +14,8 @@ import { choresOf } from './chores.ts';
 import { HANDLED, type Release } from './jobs.ts';
 import { Leases, USER } from './leases.ts';
 import type { Program } from './node-main.ts';
-import { FIRST_WITH_QUEUES, QueueRounds, ROUNDS } from './queue-rounds.ts';
+import { QueueRounds, ROUNDS } from './queue-rounds.ts';
 import { JobWorker } from './worker.ts';
-
-/** Earlier releases have no machines beside the registry, no users and no leases. */
-export const FIRST_WITH_MACHINES = '0.3.0';
-/** Earlier releases have no schedules, dead letters and digests. */
-const FIRST_WITH_CHORES = '0.4.0';
 
 const MAIN = new URL('./node-main.js', import.meta.url);
 const IDS = ['a', 'b', 'c'];
@@ -40,12 +34,12 @@ export interface EmbeddedUpgradeOptions {
 }
 
 export async function upgradeEmbedded(
-  { from, version, to, directory }: EmbeddedUpgradeOptions,
+  { from, to, directory }: EmbeddedUpgradeOptions,
   report: (finding: Finding) => void,
 ): Promise<void> {
   const guard = Guard.start(directory);
   const options = { guard, directory, main: MAIN, initialMembers: IDS, later: [] };
-  const cluster = new Cluster(await ProgramNodes.prepare<Program>(options), version);
+  const cluster = new Cluster(await ProgramNodes.prepare<Program>(options));
   try {
     await runSteps(stepsOf(cluster, from, to), report);
   } finally {
@@ -63,13 +57,13 @@ function stepsOf(cluster: Cluster, older: Build, newer: Build): readonly NamedSt
     `${id}, ${build.name}, leads, and all nodes hold the same`,
     () => cluster.lead(id),
   ];
-  const edited = (id: string, build: Build): readonly NamedStep[] => {
-    const what = `${id}, ${build.name} with edited code, notices that the leader's digests differ`;
-    return cluster.hasChores ? [[what, () => cluster.noticesEdit(id, build)]] : [];
-  };
+  const edited = (id: string, build: Build): NamedStep => [
+    `${id}, ${build.name} with edited code, notices that the leader's digests differ`,
+    () => cluster.noticesEdit(id, build),
+  ];
   return [
     [
-      `three nodes of ${older.name} found a cluster, and close access`,
+      `three nodes of ${older.name} bootstrap a cluster, and enable authentication`,
       () => cluster.bootstrap(older),
     ],
     ['clients of both releases begin', () => cluster.begin([older, newer])],
@@ -77,9 +71,9 @@ function stepsOf(cluster: Cluster, older: Build, newer: Build): readonly NamedSt
     lead('a', newer),
     restart('b', 'SIGKILL', newer),
     lead('c', older),
-    ...edited('b', newer),
+    edited('b', newer),
     lead('a', newer),
-    ...edited('c', older),
+    edited('c', older),
     restart('a', 'SIGKILL', older),
     lead('a', older),
     restart('a', 'SIGTERM', newer),
@@ -97,8 +91,6 @@ async function makeRejectedCalls({ registry }: HoldfastClient, name: string): Pr
 }
 
 class Cluster {
-  readonly hasChores: boolean;
-  readonly #hasQueues: boolean;
   readonly #nodes: ProgramNodes<Program>;
   readonly #endpoints: readonly string[];
   readonly #leases = new Leases();
@@ -107,19 +99,13 @@ class Cluster {
   #chores: ChoreRounds | undefined = undefined;
   #queues: QueueRounds | undefined = undefined;
 
-  constructor(nodes: ProgramNodes<Program>, version: string) {
-    this.hasChores = gte(version, FIRST_WITH_CHORES);
-    this.#hasQueues = gte(version, FIRST_WITH_QUEUES);
+  constructor(nodes: ProgramNodes<Program>) {
     this.#nodes = nodes;
     this.#endpoints = IDS.map((id) => nodes.addressOf(id));
   }
 
-  #programOf(build: Build): Program {
-    return { entry: entryOf(build), chores: this.hasChores ? 'original' : 'none' };
-  }
-
   async bootstrap(build: Build): Promise<void> {
-    for (const id of IDS) this.#nodes.start(id, this.#programOf(build));
+    for (const id of IDS) this.#nodes.start(id, { entry: entryOf(build) });
     for (const id of IDS) await this.#nodes.ready(id);
     const options = { endpoints: this.#endpoints, requestTimeout: '20s' };
     await using guest = await connect(options);
@@ -130,15 +116,13 @@ class Cluster {
     for (const key of ['jobs', 'chores']) {
       await access.grant('worker', { kind: 'machines', to: ['read', 'write'], key });
     }
-    if (this.#hasQueues) {
-      await access.grant('worker', { kind: 'queues', to: ['read', 'write'], prefix: ROUNDS });
-    }
+    await access.grant('worker', { kind: 'queues', to: ['read', 'write'], prefix: ROUNDS });
     await access.addUser(USER.user, { password: USER.password, roles: ['worker'] });
     await access.addUser(ADMIN.user, { password: ADMIN.password, roles: ['root'] });
     await access.setQuota(FULL, { keys: 1 });
     await guest.registry.put(`${FULL}only`, '');
     this.#admin = await connect({ ...options, ...ADMIN });
-    await this.#admin.registry.access.close();
+    await this.#admin.registry.access.enableAuth();
   }
 
   async begin(builds: readonly Build[]): Promise<void> {
@@ -151,15 +135,15 @@ class Cluster {
       jobs.push(client.jobs);
       const between = (): Promise<void> => makeRejectedCalls(client, name);
       this.#workers.push(await JobWorker.begin(name, release, client, between));
-      if (this.hasChores) machines.push(client.machine(choresOf(release)));
+      machines.push(client.machine(choresOf(release)));
     }
-    if (this.hasChores) this.#chores = new ChoreRounds(machines, this.#until);
-    if (this.#hasQueues) this.#queues = new QueueRounds(jobs, this.#until);
+    this.#chores = new ChoreRounds(machines, this.#until);
+    this.#queues = new QueueRounds(jobs, this.#until);
     await this.#goOnAt('a');
   }
 
   async restart(id: string, ending: Ending, build: Build): Promise<void> {
-    await this.#nodes.restart(id, this.#programOf(build), ending);
+    await this.#nodes.restart(id, { entry: entryOf(build) }, ending);
     await this.#goOnAt(id);
   }
 
@@ -173,11 +157,16 @@ class Cluster {
 
   /** Afterwards the follower has the original code again. */
   async noticesEdit(id: string, build: Build): Promise<void> {
-    await this.#nodes.restart(id, { entry: entryOf(build), chores: 'edited' });
+    await this.#nodes.restart(id, { entry: entryOf(build), isEdited: true });
     assert.deepEqual(await this.#diverged(), []);
     await this.#chores!.probe();
-    await this.#until(`${id} to differ`, async () => (await this.#diverged()).length > 0);
-    assert.deepEqual(await this.#diverged(), [id]);
+    // A repair may end the divergence before a second look.
+    let diverged: readonly string[] = [];
+    await this.#until(
+      `${id} to differ`,
+      async () => (diverged = await this.#diverged()).length > 0,
+    );
+    assert.deepEqual(diverged, [id]);
     await this.#admin!.machine(choresOf(present)).accept();
     await this.#until(`${id} to serve again`, async () => (await this.#diverged()).length === 0);
     await this.restart(id, 'SIGTERM', build);

@@ -5,8 +5,9 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Guard } from '../../../jepsen-lite/real/guard.ts';
-import { entryOf, type Build } from '../builds.ts';
+import { entryOf, needsInit, type Build } from '../builds.ts';
 import type { Ending } from '../nodes.ts';
+import { runInit, type InitTarget } from '../../support/init.ts';
 import { freePorts } from '../../support/ports.ts';
 import type { ReplicaSettings } from './settings.ts';
 
@@ -33,7 +34,7 @@ export interface FleetOptions extends Pick<ReplicaSettings, 'holdLevel' | 'handO
 }
 
 /** `path` is the directory of an earlier replica. Without it the disk is empty. */
-export type Placement = Partial<Pick<ReplicaSettings, 'path' | 'isOnThread' | 'create'>>;
+export type Placement = Partial<Pick<ReplicaSettings, 'path' | 'isOnThread'>>;
 
 export class Fleet {
   readonly #options: FleetOptions;
@@ -59,7 +60,21 @@ export class Fleet {
 
   /** Starts one replica for each placement at a new address, and waits until all are ready. */
   async start(build: Build, placements: readonly Placement[]): Promise<void> {
-    const started = await this.#launch(build, placements);
+    await this.#untilReady(build, await this.#launch(build, placements));
+  }
+
+  /** Like `start`, for replicas that begin a cluster. */
+  async bootstrap(
+    build: Build,
+    placements: readonly Placement[],
+    access: Omit<InitTarget, 'discover'> = {},
+  ): Promise<void> {
+    const started = await this.#launch(build, placements, true);
+    if (needsInit(build)) await runInit({ ...access, discover: this.addresses });
+    await this.#untilReady(build, started);
+  }
+
+  async #untilReady(build: Build, started: readonly Replica[]): Promise<void> {
     await this.until(`replicas of ${build.name} to be ready`, () =>
       started.every(({ id }) => id !== undefined),
     );
@@ -89,7 +104,11 @@ export class Fleet {
     }
   }
 
-  async #launch(build: Build, placements: readonly Placement[]): Promise<readonly Replica[]> {
+  async #launch(
+    build: Build,
+    placements: readonly Placement[],
+    create = false,
+  ): Promise<readonly Replica[]> {
     const { directory, holdLevel, handOver } = this.#options;
     const ports = await freePorts(placements.length);
     const shared = {
@@ -103,7 +122,7 @@ export class Fleet {
       return this.#fork(build, {
         ...shared,
         ...own,
-        create: false,
+        ...(!needsInit(build) && { create }),
         isOnThread: false,
         ...placement,
       });

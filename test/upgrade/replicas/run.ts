@@ -1,9 +1,8 @@
 /** Upgrades replicas by a rolling deploy under load, with a rollback in the middle. */
-import { gt, gte } from 'semver';
+import { gt } from 'semver';
 import { Guard } from '../../../jepsen-lite/real/guard.ts';
 import { LEVELS } from '../../../src/base/index.ts';
 import type { Build } from '../builds.ts';
-import { FIRST_WITH_QUEUES } from '../embedded/queue-rounds.ts';
 import type { EmbeddedUpgradeOptions } from '../embedded/run.ts';
 import type { Finding } from '../findings.ts';
 import { runSteps, type NamedStep } from '../named-steps.ts';
@@ -11,7 +10,6 @@ import type { Ending } from '../nodes.ts';
 import { Fleet } from './fleet.ts';
 import { Service } from './service.ts';
 
-export const FIRST_WITH_REPLICAS = '0.4.0';
 export const DISKS = ['empty disks', 'stores that stay'] as const;
 
 export interface ReplicaUpgradeOptions extends EmbeddedUpgradeOptions {
@@ -37,10 +35,9 @@ export async function upgradeReplicas(
   const fleet = new Fleet({ guard, directory, program, handOver, holdLevel: !isEmpty });
   const service = new Service(fleet);
   const hasNewLevel = LEVELS.some(({ release }) => gt(release, version));
-  const hasQueues = gte(version, FIRST_WITH_QUEUES);
   const steps: readonly NamedStep[] = [
     [`four replicas of ${from.name} bootstrap a cluster`, () => service.bootstrap(from)],
-    ['clients of both releases begin', () => service.begin([from, to], hasQueues)],
+    ['clients of both releases begin', () => service.begin([from, to])],
     ...(isEmpty ? onEmptyDisks : onStores)(service, { older: from, newer: to, hasNewLevel }),
     ['no call failed, and no write, job or run was lost or doubled', () => service.check()],
   ];

@@ -37,13 +37,13 @@ export class Service {
   }
 
   async bootstrap(build: Build): Promise<void> {
-    const placements = ON_THREAD.map((isOnThread) => ({ isOnThread, create: true }));
-    await this.#fleet.start(build, placements);
+    const placements = ON_THREAD.map((isOnThread) => ({ isOnThread }));
+    await this.#fleet.bootstrap(build, placements);
     this.#first = await this.#leader();
   }
 
   /** Clients of each build find the replicas by discovery, and outlive all of them. */
-  async begin(builds: readonly Build[], hasQueues: boolean): Promise<void> {
+  async begin(builds: readonly Build[]): Promise<void> {
     const machines = [];
     for (const [at, build] of builds.entries()) {
       const release = (await import(entryOf(build))) as Release;
@@ -56,7 +56,7 @@ export class Service {
     }
     this.#chores = new ChoreRounds(machines, this.#fleet.until);
     const jobs = this.#clients.map((client) => client.jobs);
-    if (hasQueues) this.#queues = new QueueRounds(jobs, this.#fleet.until);
+    this.#queues = new QueueRounds(jobs, this.#fleet.until);
     await this.#goOn();
   }
 

@@ -12,7 +12,8 @@ export interface ReplicaSettings {
   readonly listen: string;
   readonly path: string;
   readonly isOnThread: boolean;
-  readonly create: boolean;
+  /** Only for a release that has this option. */
+  readonly create?: boolean;
   readonly holdLevel: boolean;
   readonly handOver: string;
 }
@@ -41,7 +42,7 @@ export function optionsOf(
   const { listen, path, create, holdLevel, handOver } = settings;
   return {
     discover: () => discovered(settings),
-    create,
+    ...(create !== undefined && { create }),
     listen,
     holdLevel,
     handOver,

@@ -1,4 +1,4 @@
-/** The processes of a `Holdfast.service` with a secret and backups, and what a run does to them. */
+/** The processes of a `Holdfast.service` with a secret, and what a run does to them. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -9,9 +9,10 @@ import { connect, statusOf, type ConnectOptions } from '../../../src/client/inde
 import type { Build } from '../builds.ts';
 import { Fleet, type Replica } from '../replicas/fleet.ts';
 import { checkNotes, countsOf, notesIn } from './ledger.ts';
-import { LEDGER, NAME, SESSION_TTL_MS } from './settings.ts';
+import { LEDGER, NAME, OLD_IN_MEMORY, SESSION_TTL_MS } from './settings.ts';
 
-export const LAYOUTS = ['one folder', 'replicas'] as const;
+/** Where the old release has its data. Replicas of the new build always have disks. */
+export const LAYOUTS = ['one folder', 'memory with backups', 'memory', 'disks'] as const;
 export type Layout = (typeof LAYOUTS)[number];
 
 const PROGRAM = new URL('./service-main.js', import.meta.url);
@@ -20,6 +21,7 @@ const FREEZE_MS = SESSION_TTL_MS + 2_000;
 export class Deployment {
   readonly fleet: Fleet;
   readonly #layout: Layout;
+  readonly hasBackups: boolean;
   readonly #data: string;
   readonly #backups: string;
   readonly #ledger: string;
@@ -28,6 +30,7 @@ export class Deployment {
 
   constructor(layout: Layout, directory: string, guard: Guard) {
     this.#layout = layout;
+    this.hasBackups = layout === 'one folder' || layout === 'memory with backups';
     this.#data = join(directory, 'data');
     this.#backups = join(directory, 'backups');
     this.#ledger = join(directory, 'ledger');
@@ -35,16 +38,26 @@ export class Deployment {
     const variables = {
       [LEDGER]: this.#ledger,
       HOLDFAST_SECRET: this.#secret,
-      HOLDFAST_BACKUPS: this.#backups,
-      HOLDFAST_BACKUP_INTERVAL: '1s',
+      ...(this.hasBackups && { HOLDFAST_BACKUPS: this.#backups, HOLDFAST_BACKUP_INTERVAL: '1s' }),
+      ...(layout !== 'disks' && { [OLD_IN_MEMORY]: 'true' }),
       ...(layout === 'one folder' && { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: this.#data }),
     };
     const program = { main: PROGRAM, variables };
-    this.fleet = new Fleet({ guard, directory, program, holdLevel: true, handOver: '20s' });
+    // A replica that stops before its successor starts would wait for most of `handOver`.
+    const handOver = layout === 'disks' ? '2s' : '20s';
+    this.fleet = new Fleet({ guard, directory, program, holdLevel: true, handOver });
+  }
+
+  /** The first deploy. Only replicas without backups need a command for it. */
+  async begin(build: Build, count: number): Promise<void> {
+    if (this.hasBackups) return await this.start(build, count);
+    const placements = Array.from({ length: count }, () => ({}));
+    await this.fleet.bootstrap(build, placements, { cluster: NAME, secret: this.#secret });
+    await this.#goOn();
   }
 
   async start(build: Build, count = 1): Promise<void> {
-    const placements = Array.from({ length: count }, () => ({ create: true }));
+    const placements = Array.from({ length: count }, () => ({}));
     await this.fleet.start(build, placements);
     await this.#goOn();
   }
@@ -59,6 +72,23 @@ export class Deployment {
     }
     await this.#goOn();
     await this.#savesBackup();
+  }
+
+  /** Stops one replica after the other, and starts this build on its disk. */
+  async rollInPlace(build: Build): Promise<void> {
+    for (const old of this.fleet.replicas) {
+      await this.fleet.end(old, 'SIGTERM');
+      await this.fleet.start(build, [{ path: old.settings.path }]);
+      await this.#goOn();
+    }
+  }
+
+  /** Stops all replicas at once, and starts this build on their disks. */
+  async restartAll(build: Build): Promise<void> {
+    const disks = this.fleet.replicas.map(({ settings: { path } }) => ({ path }));
+    await Promise.all(this.fleet.replicas.map((one) => this.fleet.end(one, 'SIGTERM')));
+    await this.fleet.start(build, disks);
+    await this.#goOn();
   }
 
   async stop(build: Build): Promise<void> {
@@ -109,7 +139,7 @@ export class Deployment {
   }
 
   async rejects(build: Build): Promise<void> {
-    const output = await this.fleet.lastWordsOf(build, { create: true });
+    const output = await this.fleet.lastWordsOf(build, {});
     assert.match(output, /^failed with wrong-version: /m);
   }
 
@@ -135,6 +165,7 @@ export class Deployment {
 
   /** A leader saves one only if it finds its own cluster in the record of the storage's owner. */
   async #savesBackup(): Promise<void> {
+    if (!this.hasBackups) return;
     const before = this.#backupNames();
     await this.fleet.until('a backup', () =>
       this.#backupNames().some((name) => !before.includes(name)),
@@ -150,7 +181,8 @@ export class Deployment {
   }
 
   #access(): ConnectOptions {
-    const endpoints = this.#layout === 'replicas' ? this.fleet.addresses : [this.#holder().address];
+    const endpoints =
+      this.#layout === 'one folder' ? [this.#holder().address] : this.fleet.addresses;
     return { endpoints, clusterName: NAME, secret: this.#secret, requestTimeout: '20s' };
   }
 }

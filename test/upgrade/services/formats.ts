@@ -3,11 +3,11 @@
  * would mostly hide. For example, a leader that misses `isSealed` only saves a second later.
  */
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Recoveries from '../../../src/base/recovery.ts';
-import type * as Renewals from '../../../src/embed/service/renewal-notes.ts';
+import type * as Renewals from '../../../src/embed/backends/one-machine/renewal-notes.ts';
 import type * as Offers from '../../../src/transport/offer-codec.ts';
 import type { Offer, OfferResponse } from '../../../src/transport/offer.ts';
 import type { Build } from '../builds.ts';
@@ -17,10 +17,16 @@ import { runSteps, type NamedStep } from '../named-steps.ts';
 
 type Formats = typeof Offers & typeof Renewals & typeof Recoveries & Build;
 
-const MODULES = ['transport/offer-codec.js', 'embed/service/renewal-notes.js', 'base/recovery.js'];
+/** A build has the notes at one of the two paths. */
+const MODULES = [
+  'transport/offer-codec.js',
+  'embed/service/renewal-notes.js',
+  'embed/backends/one-machine/renewal-notes.js',
+  'base/recovery.js',
+];
 const REPLICA = { id: 'web-1', address: '127.0.0.1:7400' };
 
-/** With `stop` and `closing`, these have every field of release 0.6.0. */
+/** With `stop` and `closing`, these have every field that a replica sends. */
 const OFFER: Offer = {
   ...REPLICA,
   clusterId: 'c',
@@ -31,8 +37,8 @@ const OFFER: Offer = {
   isSealed: true,
   isFilled: true,
   hasStoreFailed: true,
-  release: '0.6.0',
-  newestLevel: 6,
+  release: '0.8.0',
+  newestLevel: 7,
   holdsLevel: true,
   machines: [['orders', 2]],
   listed: 'fixed',
@@ -66,11 +72,11 @@ const RESPONSE: OfferResponse = {
     electorates: [[{ ...REPLICA, storeId: 's' }]],
   },
   leader: REPLICA.address,
-  stance: 'recovers',
 };
 
 async function formatsOf(build: Build): Promise<Formats> {
-  const urls = MODULES.map((path) => pathToFileURL(join(build.directory, 'dist/src', path)));
+  const paths = MODULES.map((path) => join(build.directory, 'dist/src', path));
+  const urls = paths.filter((path) => existsSync(path)).map((path) => pathToFileURL(path));
   return Object.assign({}, build, ...(await Promise.all(urls.map(({ href }) => import(href)))));
 }
 

@@ -1,4 +1,4 @@
-/** Takes a service with a secret and backups to the new build and back, under load. */
+/** Takes a service with a secret to the new build and back, under load. */
 import { gt } from 'semver';
 import { Guard } from '../../../jepsen-lite/real/guard.ts';
 import { LEVELS } from '../../../src/base/index.ts';
@@ -8,14 +8,18 @@ import type { Finding } from '../findings.ts';
 import { runSteps, type NamedStep } from '../named-steps.ts';
 import { Deployment, type Layout } from './deployment.ts';
 
-export const FIRST_WITH_SERVICES = '0.6.0';
-
 export interface ServiceUpgradeOptions extends EmbeddedUpgradeOptions {
   readonly layout: Layout;
   readonly isQuick: boolean;
 }
 
 const REPLICAS = 3;
+const ROUNDS = {
+  'one folder': roundInOneFolder,
+  'memory with backups': roundWithBackups,
+  memory: roundFromMemory,
+  disks: roundOnDisks,
+};
 
 export async function upgradeService(
   { from, to, version, layout, isQuick, directory }: ServiceUpgradeOptions,
@@ -23,17 +27,17 @@ export async function upgradeService(
 ): Promise<void> {
   const guard = Guard.start(directory);
   const service = new Deployment(layout, directory, guard);
-  const size = layout === 'replicas' ? REPLICAS : 1;
-  const round = layout === 'replicas' ? roundOfReplicas : roundInOneFolder;
+  const size = layout === 'one folder' ? 1 : REPLICAS;
+  const round = ROUNDS[layout];
   const hasNewLevel = LEVELS.some(({ release }) => gt(release, version));
   const steps: NamedStep[] = [
-    [`${from.name} begins`, () => service.start(from, size)],
+    [`${from.name} begins`, () => service.begin(from, size)],
     ...round(service, from, to),
   ];
-  if (!isQuick) {
+  if (!isQuick && service.hasBackups) {
     steps.push([`deploy of ${to.name}`, () => service.roll(to, size)], ...round(service, to, from));
-    steps.push(...rollbackByBackup(service, from, to));
-    if (hasNewLevel) steps.push(...atNewLevel(service, from, to));
+    steps.push(...rollbackByBackup(service, from, to, size));
+    if (hasNewLevel) steps.push(...atNewLevel(service, from, to, size));
   }
   steps.push(['no call failed, and no write or job was lost or doubled', () => service.check()]);
   try {
@@ -66,7 +70,7 @@ function roundInOneFolder(service: Deployment, own: Build, other: Build): NamedS
 }
 
 /** Begins and ends with replicas of the build `own`. */
-function roundOfReplicas(service: Deployment, own: Build, other: Build): NamedStep[] {
+function roundWithBackups(service: Deployment, own: Build, other: Build): NamedStep[] {
   return [
     [`all replicas roll to ${other.name}`, () => service.roll(other, REPLICAS)],
     ['they stop with a final backup', () => service.stopAll()],
@@ -79,20 +83,42 @@ function roundOfReplicas(service: Deployment, own: Build, other: Build): NamedSt
   ];
 }
 
+function roundFromMemory(service: Deployment, older: Build, newer: Build): NamedStep[] {
+  return [
+    [`all replicas roll to ${newer.name}, onto disks`, () => service.roll(newer, REPLICAS)],
+    ['all stop, and go on from their disks', () => service.restartAll(newer)],
+    [`all roll back to ${older.name}`, () => service.roll(older, REPLICAS)],
+  ];
+}
+
+function roundOnDisks(service: Deployment, older: Build, newer: Build): NamedStep[] {
+  return [
+    [`${newer.name} takes one disk after the other`, () => service.rollInPlace(newer)],
+    [`${older.name} takes them back`, () => service.rollInPlace(older)],
+    [`all replicas roll to ${newer.name}, onto new disks`, () => service.roll(newer, REPLICAS)],
+    [`all stop, and ${older.name} goes on from their disks`, () => service.restartAll(older)],
+  ];
+}
+
 /** Begins and ends with the newer build, which has begun from a backup. */
-function rollbackByBackup(service: Deployment, older: Build, newer: Build): NamedStep[] {
+function rollbackByBackup(
+  service: Deployment,
+  older: Build,
+  newer: Build,
+  size: number,
+): NamedStep[] {
   return [older, newer].flatMap((build): NamedStep[] => [
     ['all stop, and only their backup stays', () => service.stopAll()],
-    [`${build.name} begins from it, at the former level`, () => service.start(build)],
+    [`${build.name} begins from it, at the former level`, () => service.start(build, size)],
   ]);
 }
 
-function atNewLevel(service: Deployment, older: Build, newer: Build): NamedStep[] {
+function atNewLevel(service: Deployment, older: Build, newer: Build, size: number): NamedStep[] {
   return [
     ['the level is raised', () => service.raiseLevel()],
     [`${older.name} no longer joins`, () => service.rejects(older)],
     ['all stop with a final backup', () => service.stopAll()],
     [`${older.name} rejects that backup`, () => service.rejects(older)],
-    [`${newer.name} begins from it`, () => service.start(newer)],
+    [`${newer.name} begins from it`, () => service.start(newer, size)],
   ];
 }

@@ -8,22 +8,23 @@ import { pause } from '../pace.ts';
 import { exitWithError } from '../replicas/exit.ts';
 import { discovered, LEVEL_DELAY_MS, type ReplicaSettings } from '../replicas/settings.ts';
 import { note } from './ledger.ts';
-import { LEDGER, NAME, SESSION_TTL_MS } from './settings.ts';
+import { LEDGER, NAME, OLD_IN_MEMORY, SESSION_TTL_MS } from './settings.ts';
 
 const PAUSE_MS = 50;
 const ledger = process.env[LEDGER]!;
 
 /** The secret, the backups and the folder come from the variables. */
 function optionsOf(settings: ReplicaSettings): ServiceOptions {
-  const { listen, create, holdLevel, handOver } = settings;
+  const { listen, path, create, holdLevel, handOver } = settings;
   const common = {
-    create,
     holdLevel,
     registry: { requestTimeout: '1m', sessionTtl: SESSION_TTL_MS },
     settings: { snapshotEveryEntries: 100, levelDelayMs: LEVEL_DELAY_MS, voteDelayMs: 1 },
   };
   if (process.env['HOLDFAST_DISCOVER'] === 'local') return common;
-  return { ...common, listen, handOver, discover: () => discovered(settings) };
+  const replica = { ...common, listen, handOver, discover: () => discovered(settings) };
+  const isOld = create !== undefined;
+  return isOld && process.env[OLD_IN_MEMORY] ? replica : { ...replica, data: path };
 }
 
 async function countOnce({ registry, jobs }: HoldfastService): Promise<void> {

@@ -1,28 +1,50 @@
-/** Clusters of release 0.3.0 stop at an entry of their log, and this build starts on their data. */
+/**
+ * Starts this build on the stores of clusters in which every node of release 0.3.0 has crashed at
+ * one entry of the log, and again after a restart.
+ */
 import assert from 'node:assert/strict';
-import { setMaxListeners } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { Guard } from '../../../jepsen-lite/real/guard.ts';
 import * as present from '../../../src/index.ts';
-import { entryOf, type Build } from '../builds.ts';
-import type { Release } from '../embedded/jobs.ts';
-import type { EmbeddedUpgradeOptions } from '../embedded/run.ts';
+import { entryOf, run, type Build } from '../builds.ts';
 import type { Finding } from '../findings.ts';
 import { runSteps, type NamedStep } from '../named-steps.ts';
 import { ProgramNodes } from '../program-nodes.ts';
-import { BURST, type Cause } from './causes.ts';
-import { documentsOf, type DocumentCommand, type Documents } from './documents.ts';
+import { documentsOf, type Documents } from './documents.ts';
 
-export const STUCK_RELEASE = '0.3.0';
+interface Cause {
+  readonly name: string;
+  /** In `stores/`. It has each node's store, and the ids of the acknowledged documents. */
+  readonly archive: string;
+  /** Whether the state is beyond its limit afterwards. */
+  readonly fillsState: boolean;
+}
+
+export const CAUSES: readonly Cause[] = [
+  {
+    name: 'a nested transaction of 150,000 deletes',
+    archive: 'nested-transaction.tar.gz',
+    fillsState: false,
+  },
+  {
+    name: 'the words "out of memory" in a key',
+    archive: 'out-of-memory-text.tar.gz',
+    fillsState: false,
+  },
+  { name: 'a burst of commands that outgrows the heap', archive: 'burst.tar.gz', fillsState: true },
+];
 
 const MAIN = new URL('./node-main.js', import.meta.url);
 const IDS = ['a', 'b', 'c'];
 const ADMIN = { user: 'ops', password: 'the password of ops' };
-/** The same for both releases. */
+/** The heap with which the nodes have crashed. */
 const HEAP_MIB = 96;
 /** Three nodes apply, save and restore 150 MB each. */
 const PATIENCE_MS = 120_000;
 const TEMPLATE = 'x'.repeat(150_000);
-/** The documents that are made before the entry. Those of the burst have lower ids. */
+const BURST = 1000;
+/** The documents that were made before the entry. Those of the burst have lower ids. */
 const EARLIER = [BURST, BURST + 1];
 const LATER = BURST + 2;
 /** Documents per query. */
@@ -30,22 +52,22 @@ const QUERIED = 20;
 
 export async function startStuck(
   cause: Cause,
-  { from, to, directory }: EmbeddedUpgradeOptions,
+  { to, directory }: { readonly to: Build; readonly directory: string },
   report: (finding: Finding) => void,
 ): Promise<void> {
   const guard = Guard.start(directory);
   const execArgv = [`--max-old-space-size=${HEAP_MIB}`];
   const options = { guard, directory, main: MAIN, initialMembers: IDS, later: [], execArgv };
   const nodes = await ProgramNodes.prepare<string>({ ...options, patienceMs: PATIENCE_MS });
-  const cluster = new StuckCluster(nodes, cause);
+  run('tar', ['-xzf', resolve('test/upgrade/stuck/stores', cause.archive)], directory);
+  const acknowledged = readFileSync(join(directory, 'acknowledged.json'), 'utf8');
+  const cluster = new StuckCluster(nodes, JSON.parse(acknowledged) as number[]);
   const beyondLimit: readonly NamedStep[] = [
     ['the full state rejects growth', () => cluster.rejectsGrowth()],
     ['a node restores its snapshot of that state', () => cluster.restartFromSnapshot(to)],
   ];
   const steps: readonly NamedStep[] = [
-    [`nodes of ${from.name} end at it`, () => cluster.getStuck(from)],
-    ['they end again after a restart', () => cluster.staysStuck(from)],
-    [`${to.name} starts on their data`, () => cluster.start(to)],
+    [`${to.name} starts on the stores of 0.3.0`, () => cluster.start(to)],
     ['each acknowledged write is there, and all nodes hold the same', () => cluster.check()],
     ...(cause.fillsState ? beyondLimit : []),
     ['documents are removed and made, at the new level', () => cluster.goesOn()],
@@ -60,53 +82,21 @@ export async function startStuck(
 
 class StuckCluster {
   readonly #nodes: ProgramNodes<string>;
-  readonly #cause: Cause;
   readonly #options: present.ConnectOptions;
   /** The ids of the documents whose commands were acknowledged. */
-  #acknowledged: number[] = [];
+  #acknowledged: readonly number[];
   #client: present.HoldfastClient | undefined = undefined;
 
-  constructor(nodes: ProgramNodes<string>, cause: Cause) {
+  constructor(nodes: ProgramNodes<string>, acknowledged: readonly number[]) {
     this.#nodes = nodes;
-    this.#cause = cause;
+    this.#acknowledged = acknowledged;
     const endpoints = IDS.map((id) => nodes.addressOf(id));
     this.#options = { endpoints, requestTimeout: '30s', ...ADMIN };
   }
 
-  async getStuck(build: Build): Promise<void> {
-    await this.#startAll(build);
-    const release = (await import(entryOf(build))) as Release;
-    const guest = await release.connect({ endpoints: this.#options.endpoints });
-    const { access } = guest.registry;
-    await access.addUser(ADMIN.user, { roles: ['root'], password: ADMIN.password });
-    await guest.close();
-    const client = (this.#client = await release.connect(this.#options));
-    // The transaction stops a node only where its permissions are checked.
-    await client.registry.access.close();
-    const stop = new AbortController();
-    const { signal } = stop;
-    setMaxListeners(0, signal);
-    const documents = client.machine(documentsOf(release));
-    const propose = async (command: DocumentCommand): Promise<void> => {
-      await documents.propose(command, { signal });
-      if ('id' in command) this.#acknowledged.push(command.id);
-    };
-    await client.registry.put('template', TEMPLATE);
-    await client.registry.put('words', 'out of memory');
-    for (const id of EARLIER) await propose({ type: 'copy', id, from: 'template' });
-    const calls = Promise.allSettled(this.#cause.send({ release, client, signal, propose }));
-    await this.#majorityEnds().finally(() => stop.abort());
-    await calls;
-    await client.close();
-  }
-
-  async staysStuck(build: Build): Promise<void> {
-    for (const id of IDS) this.#nodes.start(id, entryOf(build));
-    await this.#majorityEnds();
-  }
-
   async start(build: Build): Promise<void> {
-    await this.#startAll(build);
+    for (const id of IDS) this.#nodes.start(id, entryOf(build));
+    for (const id of IDS) await this.#nodes.ready(id);
     this.#client = await present.connect(this.#options);
   }
 
@@ -168,18 +158,5 @@ class StuckCluster {
 
   #makeOne(): Promise<unknown> {
     return this.#documents.propose({ type: 'copy', id: LATER, from: 'template' });
-  }
-
-  async #startAll(build: Build): Promise<void> {
-    for (const id of IDS) this.#nodes.start(id, entryOf(build));
-    for (const id of IDS) await this.#nodes.ready(id);
-  }
-
-  /** The last node may never learn that the entry is committed, and is killed. */
-  async #majorityEnds(): Promise<void> {
-    const isStopped = (id: string): boolean =>
-      this.#cause.lastWords.test(this.#nodes.outputIfEnded(id) ?? '');
-    await this.#nodes.until('most nodes to end', () => IDS.filter(isStopped).length >= 2);
-    for (const id of IDS) await this.#nodes.end(id, 'SIGKILL');
   }
 }

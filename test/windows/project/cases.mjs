@@ -63,7 +63,7 @@ async function killedLeader(t) {
 
 async function replicas(t) {
   const addresses = await freeAddresses(2);
-  const discover = `local:${addresses.map((one) => one.split(':')[1]).join('-')}?expect=1`;
+  const discover = `local:${addresses.map((one) => one.split(':')[1]).join('-')}`;
   const replica = async (address) => {
     const env = { shutdown_with_message: 'true' };
     const child = start(t, ['replica.mjs', address, discover], { env, ipc: true });
@@ -71,7 +71,8 @@ async function replicas(t) {
     child.call = (name) => child.send(name) && once(child, 'message').then(([one]) => one.result);
     return child;
   };
-  const old = await replica(addresses[0]);
+  const init = () => until('init', () => run(t, [HOLDFAST, 'init', '--discover', discover]));
+  const [old] = await Promise.all([replica(addresses[0]), init()]);
   await until('a job', () => old.call('add'));
   assert.equal(await until('the result of the job', () => old.call('greeted')), 'Ada');
   const next = await replica(addresses[1]);

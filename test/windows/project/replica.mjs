@@ -6,7 +6,7 @@ process.once('disconnect', () => process.exit(1));
 const node = await Holdfast.start({
   discover,
   listen,
-  create: true,
+  voters: 1,
   store: new FileLogStore({ path: `data/replica-${listen.split(':')[1]}` }),
   shutdown: true,
   handOver: '2m',

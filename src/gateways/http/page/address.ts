@@ -55,10 +55,10 @@ export function addressOfEntry(tab: Tab, chosen: Text, at: number | undefined): 
   return addressOf({ tab, at, chosen, prefix, search: '', isWaited: false });
 }
 
-/** Sets the URL parameter `name`, or `nameHex` for bytes that are not valid UTF-8. */
+/** Adds the URL parameter `name`, or `nameHex` for bytes that are not valid UTF-8. */
 export function setText(fields: URLSearchParams, name: string, text: Text): void {
-  if (typeof text === 'string') fields.set(name, text);
-  else fields.set(`${name}Hex`, text.hex);
+  if (typeof text === 'string') fields.append(name, text);
+  else fields.append(`${name}Hex`, text.hex);
 }
 
 /** Whether two keys or names are the same. */

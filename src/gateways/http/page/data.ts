@@ -7,6 +7,7 @@
  * with the reason: 400 for a wrong parameter, 401 without a login, 403 for a missing permission,
  * 404 for an unknown route, 409 when the key has changed since `modRevision`, 410 when history no
  * longer has `at`, 413 when the key or value is too long, 503 when there is no leader or no quorum.
+ * Its header `Holdfast-Outcome` is `unknown` if a write may still apply, or else `not-applied`.
  */
 import type { ReplicaSummary } from '../../../base/index.ts';
 
@@ -22,6 +23,12 @@ export interface ClientView {
   readonly host: string;
   readonly pid: number;
   readonly address?: string;
+}
+
+export interface NamedSession {
+  readonly session: number;
+  readonly client?: ClientView;
+  readonly label?: string;
 }
 
 /** `GET /ui/cluster` */
@@ -224,15 +231,21 @@ export interface LockView {
   readonly waitingCount: number;
 }
 
+/** The JSON body of `PUT /ui/broken-lock`, which breaks the lock of the holder with this token. */
+export interface LockBreak {
+  readonly name: Text;
+  readonly token: number;
+  readonly reason: string;
+}
+
 /** A session that holds a lock or waits for it. */
-export interface QueueEntryView {
-  readonly session: number;
-  readonly client?: ClientView;
-  readonly label?: string;
+export interface QueueEntryView extends NamedSession {
   /** The fencing token. */
   readonly token: number;
   /** When the session joined the lock's queue or, if `delayed` is true, when the session ended. */
   readonly since: number;
+  /** When a holder got the lock; absent if the node does not know it. */
+  readonly grantedAt?: number;
   /** The mode that this session requested, which may differ from that of the holders. */
   readonly mode?: 'exclusive' | 'shared' | 'semaphore';
   /** The number of semaphore permits that the session holds or requests. */
@@ -273,6 +286,7 @@ export interface SessionView {
  * `GET /ui/keys?prefix=&search=&fold=&at=&after=&limit=`, in the order of keys. `search` finds its
  * text anywhere in the key. With `fold=/` all keys that have a `/` after the prefix are folded to
  * one entry for each folder, so that `jobs/1` and `jobs/2` are listed as the folder `jobs/`.
+ * Repeated parameters `key` or `keyHex` select exactly these keys instead, as far as they exist.
  */
 export interface KeysView {
   readonly revision: number;
@@ -337,13 +351,15 @@ export interface KeyResponse {
  */
 export interface KeyWrite {
   readonly key: Text;
-  /** The new value. The key keeps its TTL, unless `ttl` or `keepTtl` say otherwise, as in `put`. */
+  /** The new value. The key keeps its TTL, unless an option says otherwise, as in `put`. */
   readonly value?: Text;
   /** In place of `value`: the number to add. `ttl` is then only for a new key. */
   readonly increment?: number;
   /** Without `value` and `increment`, the new TTL of an existing key. */
   readonly ttl?: string | number;
   readonly keepTtl?: boolean;
+  /** With `value`: removes the key's TTL. */
+  readonly persist?: boolean;
   readonly modRevision?: number;
 }
 
@@ -385,11 +401,11 @@ export interface ChangeView {
   readonly cause: 'request' | 'expired' | 'sessionEnded' | 'broken';
   /** Why an operator broke the lock. */
   readonly reason?: string;
-  /**
-   * For a lock, the session that acquired or lost it. For a key, the session that sent the command.
-   */
+  /** The session that sent the command, and its client. */
   readonly session?: number;
   readonly client?: ClientView;
+  /** The session whose lock or place in the queue has changed, or that owns the key. */
+  readonly owner?: NamedSession;
   readonly node?: string;
   /**
    * How many further changes of the same revision were left out. Set only on the last listed change

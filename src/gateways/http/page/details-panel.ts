@@ -1,12 +1,13 @@
 /** The panel beside the list: the details of the chosen entry, or the last changes. */
 import { addressOfEntry, isSame, type Tab } from './address.ts';
-import { ChangeDetails, LockDetails, SessionDetails, type Details } from './entry-details.ts';
+import { ChangeDetails, SessionDetails, type Details } from './entry-details.ts';
 import { KeyDetails } from './key-details.ts';
-import { changeId, changeText, subjectOf } from './lists.ts';
+import { changeId, changeText, lockUserText, subjectOf } from './lists.ts';
+import { LockDetails } from './lock-details.ts';
 import { MachineDetails } from './machine-details.ts';
 import type { Model } from './model.ts';
 import { NoResponse, Rejection } from './server.ts';
-import { lineText, pointInTimeText } from './text.ts';
+import { lineText, nameText, pointInTimeText } from './text.ts';
 import { button, draw, find, h, type Child } from './tree.ts';
 
 const HINTS: Partial<Record<Tab, string>> = {
@@ -19,6 +20,10 @@ export class DetailsPanel {
   readonly #model: Model;
   #details: Details | undefined;
   #problem = '';
+  /** True until the opened entry has loaded, and the panel was scrolled into view. */
+  #isNew = true;
+  /** The editors that the user has left with unsaved text. */
+  #drafts: readonly KeyDetails[] = [];
 
   constructor(model: Model) {
     this.#model = model;
@@ -28,19 +33,37 @@ export class DetailsPanel {
       const isOther = before.tab !== route.tab || !isSame(before.chosen, route.chosen);
       if (!isOther && before.at === route.at) return;
       this.#problem = '';
+      this.#drafts = this.#unsaved();
       this.#details = this.#open();
       this.draw();
-      if (isOther && route.chosen !== undefined) find('details').scrollTop = 0;
+      if (isOther) this.#isNew = true;
+    });
+    addEventListener('beforeunload', (event) => {
+      if (this.#unsaved().length > 0) event.preventDefault();
     });
   }
 
+  #unsaved(): KeyDetails[] {
+    const all = [...new Set([...this.#drafts, this.#details])];
+    return all.filter((one) => one instanceof KeyDetails).filter((one) => one.isUnsaved);
+  }
+
+  /** Opens the editor of a key that probably does not exist yet, ready for typing. */
+  createKey(key: string): void {
+    this.#model.go({ chosen: key, at: undefined });
+    if (this.#details instanceof KeyDetails) this.#details.create();
+  }
+
   #open(): Details | undefined {
-    const { chosen, tab } = this.#model.route;
+    const { chosen, tab, at } = this.#model.route;
     // A link may carry an empty name, which no entry has.
     if (chosen === undefined || chosen === '') return undefined;
     if (tab === 'locks') return new LockDetails(this.#model, chosen);
     if (tab === 'sessions') return new SessionDetails(this.#model, chosen);
-    if (tab === 'keys') return new KeyDetails(this.#model, chosen);
+    if (tab === 'keys') {
+      const draft = this.#drafts.find(({ key }) => at === undefined && isSame(key, chosen));
+      return draft ?? new KeyDetails(this.#model, chosen);
+    }
     if (tab === 'machines') return new MachineDetails(this.#model, 'machine', chosen);
     if (tab === 'jobs') return new MachineDetails(this.#model, 'queue', chosen);
     return new ChangeDetails(this.#model, chosen);
@@ -59,6 +82,16 @@ export class DetailsPanel {
     if (details !== this.#details) return;
     this.#problem = problem;
     this.draw();
+    if (details !== undefined && this.#isNew) this.#reveal();
+  }
+
+  #reveal(): void {
+    // The overview above the panel gets its height from the cluster's status.
+    if (this.#model.cluster === undefined) return;
+    this.#isNew = false;
+    const panel = find('details');
+    panel.scrollTop = 0;
+    if (panel.getBoundingClientRect().bottom > innerHeight) panel.scrollIntoView();
   }
 
   draw(): void {
@@ -67,7 +100,16 @@ export class DetailsPanel {
     const close = button('Close', () => this.close(), { class: 'close' });
     const problem = h('p', { class: 'problem', role: 'status' }, this.#problem);
     const content = this.#details?.content() ?? recentChanges(this.#model);
-    draw(find('details'), ...(isOpen ? [close] : []), problem, ...content);
+    draw(find('details'), ...(isOpen ? [close] : []), problem, this.#draftLinks(), ...content);
+  }
+
+  #draftLinks(): Child {
+    const others = this.#unsaved().filter((one) => one !== this.#details);
+    const links = others.flatMap(({ key }, i) => [
+      i === 0 ? 'Unsaved edits: ' : ', ',
+      h('a', { href: addressOfEntry('keys', key, undefined) }, nameText(key)),
+    ]);
+    return h('p', { class: 'unsaved' }, ...links);
   }
 
   close(): void {
@@ -79,13 +121,14 @@ export class DetailsPanel {
 function recentChanges({ changes, deniedChanges, route, now }: Model): Child[] {
   const items = changes.map((change, i) => {
     const address = addressOfEntry('changes', changeId(changes, i), route.at);
-    const by = change.client === undefined ? '' : `, ${lineText(change.client.name)}`;
+    const by = change.client === undefined ? '' : `by ${lineText(change.client.name)}`;
+    const parts = [changeText(change), lockUserText(change), by].filter((text) => text !== '');
     return h(
       'li',
       {},
       h('span', { class: 'more' }, pointInTimeText(change.at, now)),
       h('a', { href: address }, subjectOf(change)),
-      h('span', { class: 'more' }, `${changeText(change)}${by}`),
+      h('span', { class: 'more' }, parts.join(', ')),
     );
   });
   if (HINTS[route.tab]) return [h('p', { class: 'more' }, HINTS[route.tab]!)];

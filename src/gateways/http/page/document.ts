@@ -140,8 +140,11 @@ export const BODY: string = `
 <dialog id="keys" aria-label="Keyboard shortcuts"><h2>Keys</h2><dl>${shortcuts}</dl>
   <p class="buttons"><button type="button">Close</button></p></dialog>
 <dialog id="confirm" aria-labelledby="confirm-text"><h2 id="confirm-text" class="name"></h2>
+  <p id="confirm-warning" class="warning"></p>
+  <label id="confirm-reason">Reason, for the history
+    <input type="text" id="reason" autocomplete="off" /></label>
   <p class="buttons"><button type="button" value="">Keep it</button>
-    <button type="button" value="yes" class="danger">Delete</button></p></dialog>
+    <button type="button" id="confirm-action" value="yes" class="danger"></button></p></dialog>
 <dialog id="new-key" aria-label="New key"><h2>New key</h2>
   <form id="new-form"><input type="text" id="new-name" aria-label="Name" autocomplete="off"
       spellcheck="false" />

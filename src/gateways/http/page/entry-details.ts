@@ -1,4 +1,4 @@
-/** What the panel beside the list shows of a lock, a session and a change. */
+/** What the panel beside the list shows of a session and a change. */
 import { addressOfEntry } from './address.ts';
 import type {
   ChangesView,
@@ -11,9 +11,9 @@ import type {
   SessionView,
   Text,
 } from './data.ts';
-import { changedBy, changeId, changeText, subjectOf } from './lists.ts';
+import { changedBy, changeId, changeText, roleOfOwner, subjectOf } from './lists.ts';
 import type { Model } from './model.ts';
-import { holderText, isLate, queueEntryText, renewalText, waitText } from './reasons.ts';
+import { queueEntryText } from './reasons.ts';
 import { ask, Rejection, type Fields } from './server.ts';
 import {
   clientText,
@@ -32,72 +32,6 @@ export interface Details {
 }
 
 const PAGE = 500;
-
-export class LockDetails implements Details {
-  readonly #model: Model;
-  readonly #name: Text;
-  #lock: LockView | undefined;
-  #isLoaded = false;
-
-  constructor(model: Model, name: Text) {
-    this.#model = model;
-    this.#name = name;
-  }
-
-  async load(): Promise<void> {
-    const { at } = this.#model.route;
-    const { locks } = await ask<LocksView>('locks', { at, name: this.#name });
-    [this.#lock] = locks;
-    this.#isLoaded = true;
-  }
-
-  content(): readonly Child[] {
-    const title = h('h2', { class: 'name' }, nameText(this.#name));
-    const lock = this.#lock;
-    const { route, now } = this.#model;
-    const at = route.at ?? now;
-    if (lock === undefined) return [title, h('p', {}, this.#isLoaded ? 'This lock is free.' : '')];
-    const rest = lock.waitingCount - lock.waiting.length;
-    const queue = lock.waiting.map((waiting, i) => {
-      const since = `for ${durationText(at - waiting.since)}`;
-      return this.#queueItem(waiting, `${since}; ${waitText(lock, i)}`);
-    });
-    const more = rest > 0 ? [h('li', { class: 'more' }, `and ${countText(rest)} more`)] : [];
-    return [
-      title,
-      h(
-        'p',
-        { class: lock.holders.some(isLate) ? 'reason late' : 'reason' },
-        `${holderText(lock, at)}.`,
-      ),
-      h('h3', {}, lock.holders.length === 1 ? 'Holder' : 'Holders'),
-      h('ul', { class: 'places' }, ...lock.holders.map((holder) => this.#holderItem(holder, at))),
-      h('h3', {}, `Waiting: ${countText(lock.waitingCount)}`),
-      h('ol', { class: 'places' }, ...queue, ...more),
-    ];
-  }
-
-  #holderItem(holder: QueueEntryView, at: number): Child {
-    const renewal = renewalText(holder);
-    const since = `for ${durationText(at - holder.since)}, token ${holder.token}`;
-    return this.#queueItem(holder, renewal === '' ? since : `${since}; ${renewal}`, holder);
-  }
-
-  #queueItem(queueEntry: QueueEntryView, text: string, holder?: QueueEntryView): Child {
-    const { remainingMs = 0, ttlMs } = queueEntry;
-    const address = addressOfEntry('sessions', `${queueEntry.session}`, this.#model.route.at);
-    const isTimed = holder !== undefined && ttlMs !== undefined && !queueEntry.delayed;
-    const share = isTimed ? Math.max(0, Math.min(1, remainingMs / ttlMs)) : 0;
-    const bar = h('i', { style: `width: ${(share * 100).toFixed(1)}%` });
-    return h(
-      'li',
-      { class: isLate(queueEntry) ? 'late' : '' },
-      h('a', { href: address }, queueEntryText(queueEntry)),
-      h('span', { class: 'more' }, text),
-      ...(isTimed ? [h('span', { class: 'left', 'aria-hidden': 'true' }, bar)] : []),
-    );
-  }
-}
 
 export class SessionDetails implements Details {
   readonly #model: Model;
@@ -184,7 +118,7 @@ export class ChangeDetails implements Details {
   content(): readonly Child[] {
     const change = this.#change;
     if (change === undefined) return [h('h2', {}, `Change ${this.#id}`)];
-    const { at, key, type, revision, home } = change;
+    const { at, key, type, revision, home, owner } = change;
     const { now } = this.#model;
     const tab = type === 'put' || type === 'delete' ? 'keys' : 'locks';
     const link = h(
@@ -202,6 +136,7 @@ export class ChangeDetails implements Details {
         ['Change', changeText(change)],
         ['Time', pointInTimeText(at, now)],
         ['By', changedBy(change)],
+        [roleOfOwner(change), owner === undefined ? '' : queueEntryText(owner)],
         ['Revision', countText(revision)],
       ]),
       ...values,

@@ -3,7 +3,7 @@
  * the document. They are placed by their position in the whole list.
  */
 import { isSame, type Route } from './address.ts';
-import { LISTS, type Entry, type List } from './lists.ts';
+import { LISTS, refreshFound, type Entry, type List } from './lists.ts';
 import type { Model } from './model.ts';
 import { itemsIn, Pages } from './pages.ts';
 import { DENIED_MS, NoResponse, Rejection } from './server.ts';
@@ -13,7 +13,7 @@ import { draw, find, h, type Tree } from './tree.ts';
 const SPARE_ROWS = 8;
 /** Further pages are loaded when fewer rows than this are left below the view. */
 const ROWS_AHEAD = 100;
-/** The minimum interval between automatic refreshes of a key search. */
+/** The minimum interval between automatic repeats of a key search. */
 const SEARCH_MS = 20_000;
 
 /** The loaded pages of a list, for one point in time and one search. */
@@ -40,6 +40,8 @@ export class ListView {
   /** True if the user lacks the permission to see the list. */
   #isDenied = false;
   #loadedAt = 0;
+  /** True if the page has written something since the last load began. */
+  #isOutdated = false;
   /** The index of the first item that is rendered. */
   #first = 0;
   /** The row with the keyboard focus. */
@@ -52,6 +54,9 @@ export class ListView {
     this.#rows.addEventListener('click', (event) => this.#onClick(event));
     addEventListener('scroll', () => this.#onScroll(), { passive: true });
     addEventListener('resize', () => this.draw());
+    model.onWritten(() => {
+      this.#isOutdated = true;
+    });
     model.onRoute((before) => {
       if (isSameList(before, model.route)) {
         this.draw();
@@ -77,10 +82,16 @@ export class ListView {
     const { route } = shown;
     const { from, to } = shown === this.#shown ? this.#inView(0) : { from: 0, to: 0 };
     if (this.#list.isFeed && from > 0) return;
-    // A key search scans many keys, so it is refreshed less often.
+    // A key search scans many keys, so it is repeated less often. In between, only the visible
+    // results are read again.
     const isSearch = route.tab === 'keys' && route.search !== '';
     const pauseMs = isSearch ? SEARCH_MS : this.#isDenied ? DENIED_MS : 0;
-    if (shown === this.#shown && Date.now() < this.#loadedAt + pauseMs) return;
+    if (shown === this.#shown && !this.#isOutdated && Date.now() < this.#loadedAt + pauseMs) {
+      const found = isSearch && !this.#isDenied ? shown.pages.items.slice(from, to) : [];
+      if (found.length > 0) await this.#load(shown, () => refreshFound(shown.pages, found, route));
+      return;
+    }
+    this.#isOutdated = false;
     if (await this.#load(shown, async () => await shown.pages.refresh(from, to))) {
       void this.#fill();
     }

@@ -1,5 +1,5 @@
 /** What the lists show: where their entries come from, and the text of their rows. */
-import type { Route, Tab } from './address.ts';
+import { isSame, type Route, type Tab } from './address.ts';
 import type {
   ChangesView,
   ChangeView,
@@ -13,7 +13,7 @@ import type {
   SessionView,
   Text,
 } from './data.ts';
-import type { ListPage } from './pages.ts';
+import type { ListPage, Pages } from './pages.ts';
 import { isLate, shortHolderText } from './reasons.ts';
 import { ask } from './server.ts';
 import {
@@ -30,6 +30,7 @@ import {
 } from './text.ts';
 
 const PAGE = 200;
+const MAX_QUERY_LENGTH = 4_000;
 
 /** A row of a list. */
 export interface Entry {
@@ -161,6 +162,37 @@ async function loadKeys(route: Route, after?: string): Promise<ListPage<Entry>> 
   return { items, next, count: fold === undefined ? count : undefined };
 }
 
+/** Reads the keys of these search results again, without a search. Deleted keys are removed. */
+export async function refreshFound(
+  pages: Pages<Entry>,
+  found: readonly Entry[],
+  { at }: Route,
+): Promise<void> {
+  for (const names of batchesOf(found.map(({ id }) => id))) {
+    const { keys } = await ask<KeysView>('keys', { key: names, at });
+    pages.update((entry) => {
+      if (!names.includes(entry.id)) return [entry];
+      return keys.filter(({ key }) => isSame(key, entry.id)).map((key) => keyEntry(key, ''));
+    });
+  }
+}
+
+/** Splits keys into groups that fit into a URL. */
+function batchesOf(names: readonly Text[]): Text[][] {
+  const batches: Text[][] = [];
+  let length = Infinity;
+  for (const name of names) {
+    const added = encodeURIComponent(JSON.stringify(name)).length;
+    if (length + added > MAX_QUERY_LENGTH) {
+      batches.push([]);
+      length = 0;
+    }
+    batches.at(-1)!.push(name);
+    length += added;
+  }
+  return batches;
+}
+
 /** Returns the sort key that merges folders and keys into one list. Binary names sort last. */
 function sortName({ id }: Entry): string {
   return typeof id === 'string' ? id : `\u{10ffff}${id.hex}`;
@@ -225,9 +257,26 @@ export function subjectOf({ key, home }: ChangeView): string {
   return home === undefined ? nameText(key) : `${nameText(key)} in ${lineText(home)}`;
 }
 
-export function changedBy({ client, session, node }: ChangeView): string {
+/** Names the part that `owner` has in a change. */
+export function roleOfOwner({ type }: ChangeView): 'Owner' | 'Waiter' | 'Holder' {
+  if (type === 'put' || type === 'delete') return 'Owner';
+  return type === 'waits' || type === 'left' ? 'Waiter' : 'Holder';
+}
+
+/** Names the holder or waiter of a lock, such as `holder nightly.js`; '' for a change of a key. */
+export function lockUserText(change: ChangeView): string {
+  const { owner } = change;
+  const role = roleOfOwner(change);
+  if (owner === undefined || role === 'Owner') return '';
+  const name = owner.client === undefined ? `session ${owner.session}` : owner.client.name;
+  return `${role.toLowerCase()} ${lineText(name)}`;
+}
+
+/** Names the sender of a change; '' if there was none, as when a key or session expires. */
+export function changedBy({ client, session, node, cause }: ChangeView): string {
   if (client !== undefined) return clientText(client);
   if (session !== undefined) return `session ${session}`;
+  if (cause === 'expired' || cause === 'sessionEnded') return '';
   return node === undefined ? 'unknown' : `a client of node ${lineText(node)}`;
 }
 
@@ -257,7 +306,7 @@ function changeEntry(change: ChangeView, id: string, isNear: boolean): Entry {
       pointInTimeText(at, now),
       changeText(change),
       subjectOf(change),
-      previewText(preview),
+      previewText(preview) || lockUserText(change),
       changedBy(change),
     ],
   };

@@ -1,9 +1,10 @@
 /** The details of a machine or a queue: its state, work and dead letters, a page at a time. */
 import type { Text } from './data.ts';
-import { confirmDeletion } from './dialogs.ts';
+import { askFirst } from './dialogs.ts';
 import type { Details } from './entry-details.ts';
 import type { MachineItem, MachineItemsView, SettledView, Settlement } from './machine-data.ts';
 import type { Model } from './model.ts';
+import { failureOf } from './notice.ts';
 import { ask, DENIED_MS, NoResponse, Rejection, send } from './server.ts';
 import { bytesText, lineText, pointInTimeText, nameText, plural } from './text.ts';
 import { button, h, type Child } from './tree.ts';
@@ -111,8 +112,8 @@ export class MachineDetails implements Details {
     ];
     const open = (): void => void this.#choose({ part, property: id, cursors: [] });
     const discard = (): void =>
-      confirmDeletion(
-        `Delete dead letter ${lineText(id)}?`,
+      askFirst(
+        { question: `Delete dead letter ${lineText(id)}?`, action: 'Delete' },
         () => void this.#settle(id, 'discard'),
       );
     const actions = [
@@ -169,10 +170,8 @@ export class MachineDetails implements Details {
         : 'is no longer a dead letter';
       this.#outcome = `${lineText(id)} ${found === 0 ? failed : done}.`;
     } catch (error) {
-      if (error instanceof Rejection) this.#outcome = error.message;
-      else if (error instanceof NoResponse)
-        this.#outcome = 'The node did not respond. Check the list before you try again.';
-      else throw error;
+      const done = action === 'retry' ? 'retried' : 'discarded';
+      this.#outcome = failureOf(error, 'the dead letter', done).text;
     }
     await this.load();
     this.#model.changed();

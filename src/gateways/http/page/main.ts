@@ -84,10 +84,7 @@ find('new').addEventListener('click', () => {
 find('new-form').addEventListener('submit', (event) => {
   event.preventDefault();
   findAs(HTMLDialogElement, 'new-key').close();
-  if (name.value !== '') model.go({ chosen: name.value });
-});
-addEventListener('input', ({ target }) => {
-  if (target instanceof HTMLTextAreaElement) details.draw();
+  if (name.value !== '') details.createKey(name.value);
 });
 
 function drawTools(): void {
@@ -151,5 +148,7 @@ model.onRoute((before) => {
   // Closing the details removed the focused button, so move the focus to the list.
   if (before.chosen !== undefined && document.activeElement === document.body) list.focus();
 });
+model.onWritten(followList);
+model.onWritten(followDetails);
 model.onChanged(() => details.draw());
 drawTools();

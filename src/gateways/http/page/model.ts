@@ -45,6 +45,7 @@ export class Model {
     ask<ChangesView>('changes', { at, limit: MAX_CHANGES }),
   );
   readonly #listeners: ((before: Route) => void)[] = [];
+  readonly #writeListeners: (() => void)[] = [];
   #onChanged = (): void => undefined;
 
   constructor() {
@@ -80,6 +81,15 @@ export class Model {
 
   changed(): void {
     this.#onChanged();
+  }
+
+  /** Calls `listener` after each write of this page, whatever its outcome. */
+  onWritten(listener: () => void): void {
+    this.#writeListeners.push(listener);
+  }
+
+  written(): void {
+    for (const listener of this.#writeListeners) listener();
   }
 
   /**

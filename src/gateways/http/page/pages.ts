@@ -61,6 +61,12 @@ export class Pages<T> {
     }
   }
 
+  /** Replaces each loaded item by what `change` returns for it, which may be nothing. */
+  update(change: (item: T) => readonly T[]): void {
+    this.#pages = this.#pages.map((page) => ({ ...page, items: page.items.flatMap(change) }));
+    this.#items = this.#pages.flatMap(({ items }) => items);
+  }
+
   async #load(i: number): Promise<void> {
     const after = i === 0 ? undefined : this.#pages[i - 1]!.next;
     const page = { ...(await this.#ask(after)), after };

@@ -1,5 +1,5 @@
 /** Why a lock is not free, and why each session in its queue waits. */
-import type { LockView, QueueEntryView } from './data.ts';
+import type { LockView, NamedSession, QueueEntryView } from './data.ts';
 import { clientText, countText, durationText, lineText, plural } from './text.ts';
 
 /**
@@ -11,7 +11,7 @@ const LATE_SHARE = 0.5;
 const UNLESS = ' unless renewed';
 
 /** Describes a lock holder or waiter, such as `session 81 of nightly.js on host db-3, pid 4711`. */
-export function queueEntryText({ session, client, label }: QueueEntryView): string {
+export function queueEntryText({ session, client, label }: NamedSession): string {
   if (client !== undefined) return `session ${session} of ${clientText(client)}`;
   const isLabelled = label !== undefined && label !== '';
   return `session ${session}${isLabelled ? ` (${lineText(label)})` : ''}`;
@@ -42,19 +42,25 @@ export function renewalText(queueEntry: QueueEntryView): string {
   return renewedMs < 1000 ? 'just renewed' : `renewed ${durationText(renewedMs)} ago`;
 }
 
+/** How long a holder has had its lock, such as `for 8 s`, or a bound if its grant is unknown. */
+export function heldText({ grantedAt, since, delayed }: QueueEntryView, now: number): string {
+  if (grantedAt !== undefined) return `for ${durationText(now - grantedAt)}`;
+  return `for ${delayed ? 'at least' : 'at most'} ${durationText(now - since)}`;
+}
+
 /** Why the lock is not free, as one sentence without its full stop. */
 export function holderText(lock: LockView, now: number): string {
   const [first] = lock.holders;
   if (first === undefined) return 'Free';
-  const since = Math.min(...lock.holders.map((holder) => holder.since));
   if (lock.holders.length === 1 && lock.mode !== 'semaphore') {
     const verb = lock.mode === 'shared' ? 'Shared' : 'Held';
     const renewal = renewalText(first);
-    const held = `${verb} by ${queueEntryText(first)}, for ${durationText(now - since)}`;
+    const held = `${verb} by ${queueEntryText(first)}, ${heldText(first, now)}`;
     return renewal === '' ? held : `${held}; ${renewal}`;
   }
   const holders = plural(lock.holders.length, 'session');
-  const longest = `the longest for ${durationText(now - since)}`;
+  // Holders are listed in the order of their grants.
+  const longest = `the longest ${heldText(first, now)}`;
   if (lock.mode !== 'semaphore') return `Shared by ${holders}, ${longest}`;
   const permits = `${countText(lock.permits ?? 0)} of ${plural(lock.limit ?? 0, 'permit')}`;
   return `${permits} held by ${holders}, ${longest}`;
@@ -67,7 +73,7 @@ export function shortHolderText(lock: LockView, now: number): string {
     return holderText(lock, now);
   }
   const { name, host } = holder.client;
-  const held = `${lineText(name)} on ${lineText(host)}, for ${durationText(now - holder.since)}`;
+  const held = `${lineText(name)} on ${lineText(host)}, ${heldText(holder, now)}`;
   const renewal = renewalText(holder).replace(UNLESS, '');
   return renewal === '' ? held : `${held}; ${renewal}`;
 }

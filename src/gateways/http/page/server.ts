@@ -9,10 +9,15 @@ export const DENIED_MS = 5_000;
 /** The node rejected the request. The message is the node's own. */
 export class Rejection extends Error {
   readonly status: number;
+  /** Whether the write of the request may have been applied, or may still be. */
+  readonly isInDoubt: boolean;
 
-  constructor(status: number, message: string) {
+  constructor({ status, headers }: Response, message: string) {
     super(message);
     this.status = status;
+    // A proxy's error has no outcome, and may come after the node has got the request.
+    const outcome = headers.get('holdfast-outcome');
+    this.isInDoubt = outcome === null ? status >= 500 : outcome === 'unknown';
   }
 
   /** The request lacks a login. */
@@ -29,7 +34,7 @@ export class Rejection extends Error {
 /** No response came: the node has stopped, or the network is down. */
 export class NoResponse extends Error {}
 
-export type Fields = Readonly<Record<string, Text | number | undefined>>;
+export type Fields = Readonly<Record<string, Text | readonly Text[] | number | undefined>>;
 
 /** @throws Rejection, NoResponse */
 export async function ask<T>(route: string, fields: Fields = {}): Promise<T> {
@@ -45,11 +50,13 @@ export async function send<T>(
 ): Promise<T> {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(fields)) {
-    if (value !== undefined) setText(query, name, typeof value === 'number' ? `${value}` : value);
+    for (const one of [value ?? []].flat()) {
+      setText(query, name, typeof one === 'number' ? `${one}` : one);
+    }
   }
   const text = query.toString();
-  const response = await responseTo(method, `ui/${route}${text === '' ? '' : `?${text}`}`, body);
-  return (await response.json()) as T;
+  const url = `ui/${route}${text === '' ? '' : `?${text}`}`;
+  return JSON.parse(await responseTo(method, url, body)) as T;
 }
 
 /** @throws Rejection, NoResponse */
@@ -57,8 +64,8 @@ export async function post(route: 'login' | 'logout', body: unknown): Promise<vo
   await responseTo('POST', route, body);
 }
 
-async function responseTo(method: string, url: string, body: unknown): Promise<Response> {
-  const response = await fetched(url, {
+async function responseTo(method: string, url: string, body: unknown): Promise<string> {
+  const { response, text } = await fetched(url, {
     method,
     signal: AbortSignal.timeout(TIMEOUT_MS),
     ...(body !== undefined && {
@@ -66,19 +73,19 @@ async function responseTo(method: string, url: string, body: unknown): Promise<R
       headers: { 'content-type': 'application/json' },
     }),
   });
-  if (response.ok) return response;
-  throw new Rejection(response.status, await reasonOf(response));
+  if (response.ok) return text;
+  const silent = `The node or a proxy responded with status ${response.status}. See their logs.`;
+  throw new Rejection(response, text.trim().slice(0, 1000) || silent);
 }
 
-async function fetched(url: string, options: RequestInit): Promise<Response> {
+async function fetched(
+  url: string,
+  options: RequestInit,
+): Promise<{ readonly response: Response; readonly text: string }> {
   try {
-    return await fetch(url, options);
+    const response = await fetch(url, options);
+    return { response, text: await response.text() };
   } catch (error) {
     throw new NoResponse(error instanceof Error ? error.message : String(error));
   }
-}
-
-async function reasonOf(response: Response): Promise<string> {
-  const text = (await response.text()).trim().slice(0, 1000);
-  return text || `The node or a proxy responded with status ${response.status}. See their logs.`;
 }

@@ -3,15 +3,22 @@ export const DETAILS_STYLES = `
 .details {
   position: sticky;
   top: 104px;
+  scroll-margin-top: 104px;
   max-height: calc(100vh - 120px);
   overflow: auto;
   overflow-wrap: anywhere;
+}
+/* Lets the page scroll until the panel has the whole height of the window. */
+.open .workbench {
+  min-height: calc(100vh - 120px);
 }
 .details .close {
   float: right;
   margin-left: 12px;
 }
-.details .problem:empty {
+.details .problem:empty,
+.unsaved:empty,
+.warning:empty {
   display: none;
 }
 .problem {
@@ -120,6 +127,24 @@ dialog dl {
   padding: 8px 12px;
   resize: vertical;
 }
+.ttl {
+  display: flex;
+  align-items: center;
+  gap: 8px;
+}
+.ttl input {
+  flex: 1;
+  min-width: 0;
+}
+.ttl + .more {
+  margin: 4px 0 12px;
+  font-size: 12.5px;
+}
+.places button {
+  margin-top: 8px;
+}
+.unsaved,
+.warning,
 .notice > * {
   margin-bottom: 12px;
 }

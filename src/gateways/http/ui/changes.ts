@@ -63,11 +63,9 @@ async function changesIn(
 }
 
 function viewOf(change: RegistryChange, revision: RevisionChanges): ChangeView {
-  const { type, cause, keyBytes, record, reason } = change;
+  const { type, cause, keyBytes, record, reason, session: owner } = change;
   const home = homeOf(change);
-  const { omitted } = revision;
-  // For a lock, its current or former holder is more informative than the command's sender.
-  const session = change.session ?? revision.session;
+  const { omitted, session } = revision;
   const value = record === undefined ? '' : (plainText(record.value) ?? '');
   return {
     revision: revision.revision,
@@ -80,6 +78,9 @@ function viewOf(change: RegistryChange, revision: RevisionChanges): ChangeView {
     ...(reason === '' ? {} : { reason }),
     ...(session === undefined ? {} : { session: session.id }),
     ...namesOf({ label: '', ...session }),
+    ...(owner === undefined
+      ? {}
+      : { owner: { session: owner.id, ...namesOf({ label: '', ...owner }) } }),
     ...(revision.node === '' ? {} : { node: revision.node }),
     ...(omitted > 0 && change === revision.changes.at(-1) ? { omitted } : {}),
   };

@@ -1,7 +1,14 @@
 /** Reads, writes and deletes one key. */
-import { compare, op, type Key, type Operation, type Registry } from '../../../client/index.ts';
-import { parseTtl } from '../../../client/values/arguments.ts';
-import { warnOnce } from '../../../system/index.ts';
+import {
+  compare,
+  op,
+  type Key,
+  type Operation,
+  type OperationPutOptions,
+  type Registry,
+} from '../../../client/index.ts';
+import { replaceOperation } from '../../../client/transactions/operations.ts';
+import { ttlOf } from '../../../client/values/settings.ts';
 import type { KeyResponse, KeyWrite, WriteResponse } from '../page/data.ts';
 import type { LoginAccess } from '../http-node.ts';
 import { HttpError } from '../reply.ts';
@@ -10,7 +17,7 @@ import { LOCAL, readAt, type PointInTime } from './point-in-time.ts';
 import { bytesOf, keyIn, numberIn, textOf } from './parameters.ts';
 
 /** How long a change may wait for the cluster before the page gets an error. */
-const TIMEOUT = '5s';
+export const TIMEOUT = '5s';
 
 export async function keyResponse(
   registry: Registry,
@@ -33,20 +40,29 @@ export async function keyResponse(
 /** Changes a key, which keeps its session. `body` is an unvalidated `KeyWrite`. */
 export async function putKey(registry: Registry, body: unknown): Promise<WriteResponse> {
   // The builders of operations check the types of the other fields.
-  const { key: name, value, increment, ttl, keepTtl, modRevision } = Object(body) as KeyWrite;
+  const {
+    key: name,
+    value,
+    increment,
+    ttl,
+    keepTtl,
+    persist,
+    modRevision,
+  } = Object(body) as KeyWrite;
   const key = bytesOf(name, 'key');
   if ('ttlMs' in Object(body)) {
-    warnOnce('HOLDFAST_IGNORED_FIELD', 'PUT /ui/key ignores ttlMs: give ttl, such as "60s"');
+    throw new HttpError(400, 'a change has no field ttlMs: give ttl, such as "60s"');
   }
   if (modRevision !== undefined && typeof modRevision !== 'number') {
     throw new HttpError(400, 'modRevision must be a number');
   }
+  if (persist !== undefined && (typeof persist !== 'boolean' || value === undefined)) {
+    throw new HttpError(400, 'persist must be true or false, and needs a value');
+  }
   const terms = { ...(ttl !== undefined && { ttl }), ...(keepTtl !== undefined && { keepTtl }) };
   if (increment !== undefined) {
     if (value !== undefined) throw new HttpError(400, 'give either value or increment');
-    // `op.increment` would only warn of these, and no warning reaches the HTTP client.
     if (keepTtl !== undefined) throw new HttpError(400, 'an increment takes no keepTtl');
-    if (ttl !== undefined) parseTtl(ttl);
     const add = op.increment(key, increment, terms);
     const { revision, result } = await change(registry, key, add, modRevision);
     return { revision, sum: Number(result.text()) };
@@ -57,13 +73,28 @@ export async function putKey(registry: Registry, body: unknown): Promise<WriteRe
     return { revision };
   }
   const bytes = bytesOf(value, 'value');
-  const { ttlMs, session } = (await registry.get(key, { timeout: TIMEOUT })) ?? {};
+  const put = await replacement(registry, key, bytes, { ...terms, ...(persist && { persist }) });
+  const { revision } = await change(registry, key, put, modRevision);
+  return { revision };
+}
+
+/** Builds a put that keeps the key's owner, and its TTL if `terms` are empty. */
+async function replacement(
+  registry: Registry,
+  key: Key,
+  value: Uint8Array,
+  terms: Pick<OperationPutOptions, 'ttl' | 'keepTtl' | 'persist'>,
+): Promise<Operation<unknown>> {
+  const before = await registry.get(key, { timeout: TIMEOUT });
+  const ttlMs = before?.ttlMs;
   // Unlike `keepTtl`, setting the remaining time again works at every cluster level.
   const lasting = ttlMs === undefined ? { persist: true } : { ttl: `${Math.max(1, ttlMs)}ms` };
-  const chosen = ttl === undefined && keepTtl === undefined ? lasting : terms;
-  const put = op.put(key, bytes, { ...chosen, ephemeral: session !== undefined });
-  const { revision } = await change(registry, key, put, modRevision, session);
-  return { revision };
+  const chosen = Object.keys(terms).length === 0 ? lasting : terms;
+  // This also checks the terms.
+  const put = op.put(key, value, chosen);
+  if (before?.session === undefined) return put;
+  const kept = terms.keepTtl === true && ({ keepTtl: true } as const);
+  return replaceOperation(before, value, { ttlMs: ttlOf(chosen) ?? 0, ...kept });
 }
 
 export async function deleteKey(
@@ -81,14 +112,13 @@ async function change<Result>(
   key: Key,
   operation: Operation<Result>,
   modRevision: number | undefined,
-  session?: number,
 ): Promise<WriteResponse & { readonly result: Result }> {
   const unchanged = modRevision === undefined ? [] : [compare.modRevision(key).equals(modRevision)];
   const { succeeded, revision, results } = await registry
     .txn()
     .if(...unchanged)
     .then(operation)
-    .commit({ timeout: TIMEOUT, ...(session === undefined ? {} : { session }) });
+    .commit({ timeout: TIMEOUT });
   if (succeeded) return { revision, result: results[0] };
   throw new HttpError(409, 'the key has changed since you read it: read it again');
 }

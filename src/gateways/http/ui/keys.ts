@@ -1,10 +1,10 @@
 /** Lists keys: all under a prefix, those that match a search, or one folder level at a time. */
 import type { ListPage, Registry, RegistryRecord } from '../../../client/index.ts';
-import type { FolderView, KeysView, KeyView } from '../page/data.ts';
+import type { FolderView, KeysView, KeyView, Text } from '../page/data.ts';
 import type { KeyRange } from '../http-node.ts';
 import { endOf, partsOf, readParts, type Part } from './readable-ranges.ts';
 import { dateIn, readAt, type PointInTime } from './point-in-time.ts';
-import { keyAt, keyIn, limitIn, markOf, plainText, textOf } from './parameters.ts';
+import { bytesOf, keyAt, keyIn, limitIn, markOf, plainText, textOf } from './parameters.ts';
 
 const PREVIEW_CHARS = 200;
 const PREVIEW_BYTES = 64;
@@ -20,6 +20,8 @@ export async function keysView(
   query: URLSearchParams,
   reads: readonly KeyRange[],
 ): Promise<KeysView> {
+  const named = [...query.getAll('key'), ...query.getAll('keyHex').map((hex) => ({ hex }))];
+  if (named.length > 0) return namedKeys(registry, pointInTime, named);
   const after = keyAt(query.get('after'));
   const search = query.get('search') ?? '';
   const fold = query.get('fold') ?? '';
@@ -45,6 +47,20 @@ export async function keysView(
   };
 }
 
+async function namedKeys(
+  registry: Registry,
+  pointInTime: PointInTime,
+  names: readonly Text[],
+): Promise<KeysView> {
+  const keys: KeyView[] = [];
+  // One after the other, since each value may be long.
+  for (const name of names) {
+    const record = await registry.get(bytesOf(name, 'key'), readAt(pointInTime));
+    if (record !== undefined) keys.push(keyViewOf(record, pointInTime));
+  }
+  return { revision: pointInTime.revision ?? pointInTime.timeline.newest.revision, keys };
+}
+
 /**
  * Merges folders with the same prefix. A folder is listed once for each key range in it that the
  * user may read.
@@ -59,7 +75,8 @@ function mergeFolders(folders: readonly FolderView[]): FolderView[] {
 }
 
 export function keyViewOf(record: RegistryRecord, pointInTime: PointInTime): KeyView {
-  const { value, createRevision, modRevision, version, time, expiresAt, session, node } = record;
+  const { value, createRevision, modRevision, version, session, node } = record;
+  const { clusterTime: time, untilClusterTime: expiresAt } = record;
   const text = plainText(value);
   return {
     key: textOf(record.keyBytes),

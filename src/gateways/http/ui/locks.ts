@@ -1,10 +1,11 @@
 import type { LockDetails, LockQueueEntry, Registry } from '../../../client/index.ts';
-import type { LocksView, LockView, QueueEntryView } from '../page/data.ts';
+import type { LockBreak, LocksView, LockView, QueueEntryView } from '../page/data.ts';
 import { KnownSessions, mentions, namesOf } from './known-sessions.ts';
 import type { LoginAccess } from '../http-node.ts';
 import { foldersOf, readParts, type Part } from './readable-ranges.ts';
-import { dateIn, readAt, type PointInTime } from './point-in-time.ts';
-import { keyAt, keyIn, limitIn, markOf, numberIn, textOf } from './parameters.ts';
+import { dateIn, LOCAL, readAt, type PointInTime } from './point-in-time.ts';
+import { TIMEOUT } from './key.ts';
+import { bytesOf, keyAt, keyIn, limitIn, markOf, numberIn, textOf } from './parameters.ts';
 
 /** The maximum number of waiting sessions listed for each lock. */
 const MAX_WAITING = 50;
@@ -28,7 +29,29 @@ export async function locksView(
     ({ locks }) => locks.length,
   );
   const revision = views[0]?.revision ?? pointInTime.timeline.newest.revision;
-  return { revision, locks: views.flatMap(({ locks }) => locks), ...(next && { next }) };
+  const found = views.flatMap(({ locks }) => locks);
+  return { revision, locks: await withGrants(found, registry), ...(next && { next }) };
+}
+
+/** Adds to each holder when it got the lock. */
+async function withGrants(locks: readonly LockView[], registry: Registry): Promise<LockView[]> {
+  const asked = locks.flatMap(({ name, holders }) =>
+    holders.map(({ session, token }) => ({ name: bytesOf(name, 'name'), session, token })),
+  );
+  const dates = (await registry.grantDates(asked, LOCAL)).values();
+  const withGrant = (holder: QueueEntryView): QueueEntryView => {
+    const date = dates.next().value;
+    return date === undefined ? holder : { ...holder, grantedAt: date.getTime() };
+  };
+  return locks.map((lock) => ({ ...lock, holders: lock.holders.map(withGrant) }));
+}
+
+/** Releases a holder's lock by force. `body` is an unvalidated `LockBreak`. */
+export async function breakLock(registry: Registry, body: unknown): Promise<object> {
+  // The registry checks the types of the other fields.
+  const { name, token, reason } = Object(body) as LockBreak;
+  await registry.breakLock(bytesOf(name, 'name'), token, reason, { timeout: TIMEOUT });
+  return {};
 }
 
 async function locksIn(
@@ -68,7 +91,10 @@ async function oneLock(name: Uint8Array, source: Source): Promise<LocksView> {
   const page = await registry.locks({ ...readAt(pointInTime), prefix: name, limit: 1 });
   const found = page.locks.filter(({ nameBytes }) => Buffer.compare(nameBytes, name) === 0);
   const locks = await Promise.all(found.map((lock) => viewOf(lock, source)));
-  return { revision: pointInTime.revision ?? page.revision, locks };
+  return {
+    revision: pointInTime.revision ?? page.revision,
+    locks: await withGrants(locks, registry),
+  };
 }
 
 /** Returns the query's filter for locks: by a session in the queue, or by a search text. */
@@ -119,14 +145,14 @@ async function queueEntryOf(
   place: LockQueueEntry,
   { pointInTime, sessions }: Source,
 ): Promise<QueueEntryView> {
-  const { session, token, mode, permits, delayed, remainingMs, since } = place;
+  const { session, token, mode, permits, delayed, remainingMs, sinceClusterTime } = place;
   const known = await sessions.find(session);
   return {
     session,
     token,
     mode,
     ...(mode === 'semaphore' ? { permits } : {}),
-    since: dateIn(pointInTime, since),
+    since: dateIn(pointInTime, sinceClusterTime),
     ...(remainingMs === undefined ? {} : { remainingMs }),
     ...(known === undefined ? {} : { ttlMs: known.ttlMs }),
     delayed,

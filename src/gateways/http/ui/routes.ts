@@ -7,7 +7,7 @@ import { changesView } from './changes.ts';
 import { deleteKey, keyResponse, putKey } from './key.ts';
 import { keysView } from './keys.ts';
 import type { LiveData } from './live-data.ts';
-import { locksView } from './locks.ts';
+import { breakLock, locksView } from './locks.ts';
 import { machineView, queueView, settle } from './machines.ts';
 import { pointInTimeIn } from './point-in-time.ts';
 import { numberIn } from './parameters.ts';
@@ -67,6 +67,12 @@ export const UI_ROUTES: readonly (readonly [string, Route])[] = [
   [
     'PUT /ui/dead-letter',
     change(async (data, call) => settle(data.registryOf(call.principal), await call.body.json())),
+  ],
+  [
+    'PUT /ui/broken-lock',
+    change(async (data, call) =>
+      breakLock(data.registryOf(call.principal), await call.body.json()),
+    ),
   ],
   [
     'PUT /ui/key',

@@ -38,8 +38,9 @@ export async function sessionsView(
 }
 
 function viewOf(session: SessionDetails, pointInTime: PointInTime): SessionView {
-  const { id, label, openedAt, ttlMs, keys } = session;
-  return { id, label, openedAt: dateIn(pointInTime, openedAt), ttlMs, keys, ...clientOf(session) };
+  const { id, label, ttlMs, keys } = session;
+  const openedAt = dateIn(pointInTime, session.sinceClusterTime);
+  return { id, label, openedAt, ttlMs, keys, ...clientOf(session) };
 }
 
 function clientOf(session: SessionDetails): Pick<SessionView, 'client'> {

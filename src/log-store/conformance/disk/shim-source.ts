@@ -454,4 +454,10 @@ long syscall(long number, ...) {
 ON_PATH(unlink, (const char *path), (path), path)
 ON_PATH(rename, (const char *from, const char *to), (from, to), from)
 ON_PATH(link, (const char *from, const char *to), (from, to), to)
+
+/* fs.rm calls this. The C library's own would call unlink directly, past this library. */
+int remove(const char *path) {
+  int result = unlink(path);
+  return result < 0 && errno == EISDIR ? rmdir(path) : result;
+}
 `;

@@ -43,7 +43,6 @@ export function snapshotIdIn(record: Uint8Array | undefined): number | undefined
 /** The optional members of a driver, which are passed on as they are. */
 const PROPERTIES = [
   'detectsLostTail',
-  'headMayWait',
   'markPath',
   'copiesChunks',
   'syncsAtOpen',

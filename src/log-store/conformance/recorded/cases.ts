@@ -145,6 +145,15 @@ async function survivesAFullDisk(rig: Rig, options: DurableStoreOptions): Promis
   await assertLog(await rig.open(join(home, '0')), entries(1, report.lastIndex + 1));
 }
 
+/**
+ * A power cut right after a call shows a missing sync. A kill at a sync within a write of two parts
+ * shows that they are committed separately.
+ */
+function isDecisive({ type, moment, call, isAfterCall, isPartial }: Crash): boolean {
+  if (type === 'power') return isAfterCall && !isPartial;
+  return call?.step === 'voteAndEntries' && /^before \w*sync/.test(moment);
+}
+
 export function defineRecorded(define: Define, options: DurableStoreOptions, long: boolean): void {
   // The recorded run that three cases share. The last case releases it, since a large heap slows
   // each `spawn`.
@@ -156,8 +165,7 @@ export function defineRecorded(define: Define, options: DurableStoreOptions, lon
     const all = scripts(long);
     const chosen = runs.map(({ crashes }, number) => ({
       crashes: crashes.filter((crash) => crash.type === type),
-      isRequired: ({ isAfterCall, isPartial }: Crash) =>
-        type === 'power' && isAfterCall && !isPartial && all[number]!.isRepetitive !== true,
+      isRequired: (crash: Crash) => all[number]!.isRepetitive !== true && isDecisive(crash),
     }));
     await check(rig, runs, sample(chosen, LIMITS[long ? 'long' : type]));
     if (type === 'kill') reportInvisible(rig, runs, 'a kill in the middle of a write to');

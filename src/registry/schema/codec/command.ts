@@ -251,6 +251,10 @@ const forms: CommandForms<RegistryCommand> = {
 const formsByNumber: (CommandForm<RegistryCommand> | undefined)[] = [];
 for (const form of Object.values(forms)) formsByNumber[form.number] = form;
 
+const typesByNumber = new Map(
+  Object.entries(forms).map(([type, { number }]) => [number, type as RegistryCommand['type']]),
+);
+
 const formsOfRights = new Set<unknown>(Object.values(rightsForms));
 
 /** The header of commands without an acting session: the leader's own commands, and batches. */
@@ -376,6 +380,11 @@ export function useOfCommand(bytes: Uint8Array): 'refused' | 'passed' | 'logged'
   return form?.isLogged === true ? 'logged' : 'passed';
 }
 
+/** Reads only the type. Returns undefined if that is unreadable or unknown. */
+export function typeOfCommand(bytes: Uint8Array): RegistryCommand['type'] | undefined {
+  return typesByNumber.get(afterHeader(bytes, offsetAfterLogin(bytes), readTag) ?? 0);
+}
+
 export function opensSession(bytes: Uint8Array): boolean {
   return ownTagOf(bytes) === forms.openSession.number;
 }
@@ -404,6 +413,12 @@ export function rightsChangeIn(bytes: Uint8Array): 'guests' | 'users' | undefine
   const form = formsByNumber[afterHeader(bytes, offsetAfterLogin(bytes), readTag) ?? 0];
   if (form === forms.setGuest) return 'guests';
   return form !== forms.putQuota && formsOfRights.has(form) ? 'users' : undefined;
+}
+
+/** About how long a command's names, keys and values are. */
+export function lengthHint(command: RegistryCommand): number {
+  const form: CommandForm<RegistryCommand> = forms[command.type];
+  return form.bufferHint?.(command) ?? 0;
 }
 
 /** Whether a command may be part of a batch. */

@@ -8,6 +8,7 @@ export {
   isBatchable,
   commandsInBatch,
   countCommands,
+  lengthHint,
   levelForCommand,
   rightsChangeIn,
   useOfCommand,
@@ -32,8 +33,7 @@ export {
   withLeaseLogin,
 } from './lease.ts';
 export { denialIn } from './error.ts';
-export { encodedWithoutFields, resultsWithoutFields } from './error-fields.ts';
-export { decodeQuery, encodeQuery, isQuickQuery, isTreeQuery } from './query.ts';
+export { decodeQuery, encodeQuery, isQuickQuery, isRightsQuery, isTreeQuery } from './query.ts';
 export { indexTxnResult, type IndexedBranch, type IndexedOpResult } from './indexed-txn.ts';
 export { resultsIn, splitResults } from './batch.ts';
 export { withLogin, withoutLogin } from './login.ts';
@@ -48,3 +48,4 @@ export {
   type SentCommand,
 } from './result.ts';
 export { splitOpened, type SessionGrant } from './opening.ts';
+export { pastGet } from './range.ts';

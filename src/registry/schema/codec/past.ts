@@ -10,10 +10,11 @@ import type {
   RevisionTime,
   SessionOwner,
 } from '../past-types.ts';
+import type { QueueEntryRef } from '../types.ts';
 import { causeNumber, causeOf } from './events.ts';
 import { readCount, readNumbers, readOptional, writeNumbers, writeOptional } from './format.ts';
 import { readLocks, writeLocks } from './lock.ts';
-import { readRecordBody, writeRecordBody } from './record.ts';
+import { readHolder, readRecordBody, writeHolder, writeRecordBody } from './record.ts';
 import { readPastSessions, writePastSessions } from './session.ts';
 
 /** These numbers are sent from client to server: add new ones, never change one. */
@@ -25,6 +26,7 @@ export const PastQueryTag: { readonly [Type in PastQuery['type']]: number } = {
   changes: 34,
   authors: 35,
   owners: 37,
+  grants: 38,
 };
 
 /** These numbers are sent from server to client: add new ones, never change one. */
@@ -35,6 +37,7 @@ export const PastResponseTag: { readonly [Type in PastResponse['type']]: number 
   changes: 34,
   authors: 35,
   owners: 37,
+  grants: 38,
 };
 
 /** A type's number is its index here: add new ones at the end. */
@@ -77,6 +80,10 @@ export function writePastQuery(writer: ByteWriter, query: PastQuery): void {
     case 'authors':
       writeNumbers(writer, query.revisions);
       return;
+    case 'grants':
+      writer.varint(query.holders.length);
+      for (const holder of query.holders) writeHolder(writer.byteString(holder.name), holder);
+      return;
     case 'owners':
       writeNumbers(writer, query.sessions);
       writeNumbers(writer, query.revisions);
@@ -114,6 +121,11 @@ export function readPastQuery(reader: ByteReader, tag: number): PastQuery | unde
     }
     case PastQueryTag.authors:
       return { type: 'authors', revisions: readNumbers(reader) as Revision[] };
+    case PastQueryTag.grants: {
+      const length = readCount(reader, 3);
+      const read = (): QueueEntryRef => ({ name: reader.byteString(), ...readHolder(reader) });
+      return { type: 'grants', holders: Array.from({ length }, read) };
+    }
     case PastQueryTag.owners:
       return {
         type: 'owners',
@@ -153,6 +165,13 @@ export function writePastResponse(writer: ByteWriter, response: PastResponse): v
     case 'authors':
       writeNumbers(writer, response.authors);
       writePastSessions(writer, response.sessions);
+      return;
+    case 'grants':
+      writeSteps(writer, response.clock);
+      writeNumbers(
+        writer,
+        response.times.map((time) => (time ?? -1) + 1),
+      );
       return;
     case 'owners':
       writer.varint(response.owners.length);
@@ -199,6 +218,11 @@ export function readPastResponse(
     case PastResponseTag.authors: {
       const authors = readNumbers(reader) as SessionId[];
       return { type: 'authors', revision, authors, sessions: readPastSessions(reader) };
+    }
+    case PastResponseTag.grants: {
+      const clock = readSteps(reader);
+      const times = readNumbers(reader).map((one) => (one === 0 ? undefined : one - 1));
+      return { type: 'grants', revision, clock, times };
     }
     case PastResponseTag.owners: {
       const owners: SessionOwner[] = [];

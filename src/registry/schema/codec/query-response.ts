@@ -45,6 +45,7 @@ export function encodeQueryResponse(response: QueryResponse): Uint8Array {
   return writer.finish();
 }
 
+// oxlint-disable-next-line max-lines-per-function -- one case for each response
 export function writeQueryResponse(writer: ByteWriter, response: QueryResponse): void {
   writeVersion(writer);
   writer.u8(Tag[response.type]);
@@ -108,6 +109,7 @@ export function writeQueryResponse(writer: ByteWriter, response: QueryResponse):
     case 'timeline':
     case 'changes':
     case 'authors':
+    case 'grants':
     case 'owners':
       writePastResponse(writer, response);
       return;

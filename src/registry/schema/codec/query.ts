@@ -80,6 +80,7 @@ export function encodeQuery(query: RegistryQuery): Uint8Array {
     case 'timeline':
     case 'changes':
     case 'authors':
+    case 'grants':
     case 'owners':
       writePastQuery(writer, query);
       break;
@@ -168,6 +169,11 @@ function readBody(reader: ByteReader, tag: number): RegistryQuery {
 /** Whether the query only reads one key; looks at its tag only. */
 export function isQuickQuery(bytes: Uint8Array): boolean {
   return bytes[1] === Tag.get;
+}
+
+/** Whether the query reads permissions; looks at its tag only. */
+export function isRightsQuery(bytes: Uint8Array): boolean {
+  return bytes[1] === Tag.rights;
 }
 
 /** Whether the query is about the replica's hash tree; looks at its first bytes only. */

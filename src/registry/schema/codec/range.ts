@@ -1,6 +1,6 @@
 import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../../base/index.ts';
 import type { RangeQuery, RangeSelection, SortTarget } from '../types.ts';
-import type { Revision } from '../basics.ts';
+import type { ByteString, Revision } from '../basics.ts';
 import { readOptional, writeOptional } from './format.ts';
 
 /** A target's number is its index here: add new ones at the end. */
@@ -10,11 +10,17 @@ const SORT_TARGETS: readonly SortTarget[] = [
   'createRevision',
   'modRevision',
   'value',
+  'number',
 ];
 const KEYS_ONLY = 1;
 const SELECTED = 2;
 const COUNT_ONLY = 1;
 const DESCENDING = 2;
+
+/** The query for one key at a past revision. */
+export function pastGet(key: ByteString, revision: Revision): RangeQuery {
+  return { type: 'range', start: key, end: `${key}\0`, limit: 1, keysOnly: false, revision };
+}
 
 /**
  * Writes a range query, with its filters and sort order (`select`) if it has any. `query.ts` has

@@ -12,6 +12,7 @@ import type {
   CompareOperator,
   KeyRange,
   KeyView,
+  SortTarget,
   TxnBranchResult,
   TxnCommand,
   TxnCompare,
@@ -55,6 +56,7 @@ const TARGETS: readonly TxnCompare['target'][] = [
   'session',
   'value',
   'lease',
+  'number',
 ];
 /**
  * The flags of a `leasePut`: which fields it leaves unchanged, and whether its id is a session id.
@@ -85,9 +87,21 @@ export const TXN_RESULT: number = ResultTag.txn;
 /** The level that a cluster needs for the transaction. */
 export function levelOfTxn({ compares, success, failure }: TxnCommand): number {
   let level = Math.max(levelOfOps(success), levelOfOps(failure));
-  for (const { target } of compares)
-    if (target === 'lease') level = Math.max(level, levelFor('leases'));
+  for (const { target } of compares) level = Math.max(level, levelOfTarget(target));
   return level;
+}
+
+type Target = TxnCompare['target'] | SortTarget | undefined;
+
+/** Returns the level that is needed to compare or sort by a target. */
+function levelOfTarget(target: Target): number {
+  if (target === 'number') return levelFor('numericValues');
+  return target === 'lease' ? levelFor('leases') : FIRST_LEVEL;
+}
+
+function hasTarget(level: number, target: Target): boolean {
+  if (target === 'number') return supports(level, 'numericValues');
+  return target !== 'lease' || supports(level, 'leases');
 }
 
 /**
@@ -106,6 +120,7 @@ function levelOfOp(op: TxnOp): number {
   if (op.type === 'increment' && op.ttlMs !== undefined) return levelFor('incrementTtl');
   if ('keepTtl' in op) return levelFor('keepTtl');
   if (op.type === 'leasePut') return levelFor('leases');
+  if (op.type === 'range') return levelOfTarget(op.select?.sortBy);
   return op.type === 'txn' ? levelOfTxn(op) : FIRST_LEVEL;
 }
 
@@ -153,6 +168,7 @@ function writeCompare(writer: ByteWriter, compare: TxnCompare): void {
   writeKeyRange(writer, compare);
   if (compare.target === 'value') writer.bytes(compare.operand);
   else if (compare.target === 'lease') writeLease(writer, compare.operand);
+  else if (compare.target === 'number') writer.f64(compare.operand);
   else writer.varint(compare.operand);
 }
 
@@ -252,14 +268,14 @@ export function readTxn(reader: ByteReader, level: number, depth = 1): TxnComman
 function readCompare(reader: ByteReader, level: number): TxnCompare {
   const target = TARGETS[reader.u8()];
   const operator = OPERATORS[reader.u8()];
-  const isKnown = target !== 'lease' || supports(level, 'leases');
-  if (target === undefined || operator === undefined || !isKnown) {
+  if (target === undefined || operator === undefined || !hasTarget(level, target)) {
     throw new MalformedBytesError('no such compare');
   }
   const { start, end } = readKeyRange(reader);
   if (target === 'value') return { target, operator, start, end, operand: reader.bytes() };
   if (target === 'lease') return { target, operator, start, end, operand: readLease(reader) };
-  return { target, operator, start, end, operand: reader.varint() };
+  const operand = target === 'number' ? reader.f64() : reader.varint();
+  return { target, operator, start, end, operand };
 }
 
 function readKeyRange(reader: ByteReader): KeyRange {
@@ -296,8 +312,11 @@ function readOp(reader: ByteReader, level: number, depth: number): TxnOp {
       return { type: 'get', key: reader.byteString() };
     case OpTag.deleteRange:
       return { type: 'deleteRange', ...readKeyRange(reader) };
-    case OpTag.range:
-      return readRange(reader);
+    case OpTag.range: {
+      const range = readRange(reader);
+      if (hasTarget(level, range.select?.sortBy)) return range;
+      throw new MalformedBytesError('no such order');
+    }
     case OpTag.txn:
       return readTxn(reader, level, depth + 1);
     default:

@@ -1,0 +1,35 @@
+/** The command init: begins the cluster of replicas that wait for one. */
+import type { Command } from 'commander';
+import { clientTarget, clusterNameOf } from '../context.ts';
+import { examples } from '../help.ts';
+import { printJson, printLine } from '../output.ts';
+
+export function addInitCommand(program: Command): void {
+  program
+    .command('init')
+    .description('begin a new cluster of replicas, at their first deploy')
+    .option('--cluster <name>', 'name of the service; or set HOLDFAST_CLUSTER (default: holdfast)')
+    .addHelpText(
+      'after',
+      `
+Start the replicas first: they wait until this command has run. It needs their secret or
+certificate. The cluster begins empty, or from the backup in their HOLDFAST_RESTORE.
+
+If a replica has a cluster already, the command changes nothing, and exits with 1. Run it by hand,
+and never in a deploy script: after the loss of all disks it would begin an empty cluster unnoticed.
+${examples('holdfast init --discover dns:shop-replicas:7400 --cluster shop')}`,
+    )
+    .action(async (flags: { readonly cluster?: string }, command: Command) => {
+      const { options, target } = await clientTarget(command);
+      const clusterName = clusterNameOf(flags);
+      const { discover } = options;
+      const { initReplicas } = await import('../../embed/backends/replica/init.ts');
+      const { leader, clusterId } = await initReplicas({ ...target, clusterName, discover, waits });
+      if (options.format === 'json') printJson({ clusterId, leader });
+      else printLine(`${leader} leads the new cluster ${clusterId}`);
+    });
+}
+
+function waits(reason: string): void {
+  process.stderr.write(`waiting: ${reason}\n`);
+}

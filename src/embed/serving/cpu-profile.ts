@@ -1,0 +1,48 @@
+import { HoldfastError } from '../../base/index.ts';
+import { setTimeout } from '../../system/index.ts';
+
+/** The number of profiles running in this process, which may have several nodes. */
+let running = 0;
+/**
+ * The most concurrent profiles. Each costs CPU time, but the limit must let all nodes of an
+ * in-process test cluster run one.
+ */
+const MAX_RUNNING = 8;
+
+/**
+ * Records a CPU profile of this process. Returns it as a `.cpuprofile`, which the developer tools
+ * of browsers and editors open.
+ *
+ * @throws HoldfastError `overloaded`
+ */
+export async function cpuProfile(durationMs: number): Promise<string> {
+  if (running >= MAX_RUNNING) {
+    throw new HoldfastError(
+      'overloaded',
+      "the node's process is being profiled already: try again later",
+    );
+  }
+  running += 1;
+  try {
+    return await profileFor(durationMs);
+  } finally {
+    running -= 1;
+  }
+}
+
+async function profileFor(durationMs: number): Promise<string> {
+  // Imported lazily, since some builds of Node.js lack the inspector.
+  const { Session } = await import('node:inspector/promises');
+  const session = new Session();
+  session.connect();
+  try {
+    await session.post('Profiler.enable');
+    await session.post('Profiler.start');
+    // The timer must not keep the process alive.
+    await new Promise<void>((resolve) => void setTimeout(resolve, durationMs).unref());
+    const { profile } = await session.post('Profiler.stop');
+    return JSON.stringify(profile);
+  } finally {
+    session.disconnect();
+  }
+}
