@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { workMetrics } from '../../src/client/calls/work-metrics.ts';
-import type { Lock, LockOptions } from '../../src/client/index.ts';
+import type { Lock, LockOptions, Registry } from '../../src/client/index.ts';
 import { formatMetrics } from '../../src/metrics/index.ts';
 import { failure, harness } from './support/harness.ts';
 
@@ -86,6 +86,57 @@ test('[LOCK-341] a handle ends only its own turn, however often it is unlocked',
   assert.equal((await time.until(registry.lockQueue('k')))[0]!.token, token);
   await time.until(registry.close());
 });
+
+/** Runs a function in an async context of its own, like the handler of a request. */
+const apart = async <T>(run: () => Promise<T>): Promise<T> => {
+  await Promise.resolve();
+  return await run();
+};
+
+for (const [call, terms, fail] of [
+  ['lock', {}, (one) => one.lock('k', { wait: 100 })],
+  ['try', {}, (one) => one.lock('k', { try: true })],
+  ['put', {}, (one) => one.put('k', 'v', { lock: true })],
+  ['wait for a permit', { limit: 1 }, (one) => one.lock('k', { limit: 1, wait: 100 })],
+] as [string, LockOptions, (one: Registry) => Promise<unknown>][]) {
+  test(`[LOCK-348] an unlock after a failed ${call} leaves the holder`, async () => {
+    const { time, registry, another, lock, unlock } = callers();
+    const { token } = await time.until(apart(() => lock('holder', terms)));
+    const late = apart(async () => {
+      await failure(fail(registry));
+      return await failure(registry.unlock('k'));
+    });
+    assert.match((await time.until(late)).message, /did not get lock 'k'.*before the `try`/);
+    await time.advance(100);
+    assert.equal((await time.until(another().lockQueue('k')))[0]!.token, token);
+    await unlock();
+    assert.deepEqual(await time.until(registry.lockQueue('k')), []);
+  });
+
+  test(`[LOCK-348] a holder can unlock after its own failed ${call}`, async () => {
+    const { time, registry, lock, unlock } = callers();
+    await time.until(lock('holder', terms));
+    await time.until(failure(fail(registry)));
+    await unlock();
+    assert.deepEqual(await time.until(registry.lockQueue('k')), []);
+  });
+}
+
+for (const terms of [{}, { limit: 2 }]) {
+  test(`[LOCK-348] a helper may retry for its caller, with ${JSON.stringify(terms)}`, async () => {
+    const { time, registry, lock, unlock } = callers();
+    const first = await time.until(apart(() => lock('first', terms)));
+    if ('limit' in terms) await time.until(apart(() => lock('second', terms)));
+    const retry = async () => {
+      await failure(lock('early', { ...terms, wait: 100 }));
+      await first.unlock();
+      await lock('again', terms);
+    };
+    await time.until(retry());
+    await unlock();
+    assert.equal((await time.until(registry.lockQueue('k'))).length, 'limit' in terms ? 1 : 0);
+  });
+}
 
 for (const how of ['a break', 'the end of the session']) {
   test(`[LOCK-342] after ${how}, the turn lasts until unlock`, async () => {

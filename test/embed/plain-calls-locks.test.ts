@@ -27,6 +27,24 @@ const RULES: Record<string, (registry: Registry) => Promise<void>> = {
     assert.ok(tokens.every((token, at) => at === 0 || token > tokens[at - 1]!));
   },
 
+  async '[LOCK-348] callers that lock inside the try, and time out, leave the holder'(registry) {
+    const done = Promise.withResolvers<void>();
+    const work = async (wait: number): Promise<void> => {
+      try {
+        await registry.lock('inside', { wait });
+        await done.promise;
+      } finally {
+        await registry.unlock('inside');
+      }
+    };
+    const [holder, ...late] = [30_000, 500, 600].map(work);
+    await Promise.all(late.map((one) => assert.rejects(one, { code: 'not-held' })));
+    await until('the holder', async () => (await registry.lockQueue('inside')).length === 1);
+    await assert.rejects(registry.acquire('inside', { try: true }), { code: 'locked' });
+    done.resolve();
+    await holder;
+  },
+
   async '[LOCK-343] a semaphore counts each caller'(registry) {
     const take = () => registry.lock('seats', { limit: 2, try: true });
     await Promise.all([take(), take()]);

@@ -222,12 +222,13 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   lock(name: Key, options?: LockOptions): Promise<Lock>;
   /**
-   * Ends the current hold from `lock` or from a put with `lock`, whoever calls it. It never ends a
-   * hold of `withLock` or `acquire`, or one in a session from `openSession`.
+   * Ends this client's current hold from `lock` or from a put with `lock`. It never ends a hold of
+   * `withLock` or `acquire`, or one in a session from `openSession`.
    *
-   * Rejects with `not-held` if there is no such hold. If the lock has passed on, it ends the hold,
-   * and rejects with `not-held` or `session-expired`. If the cluster does not respond, it resolves,
-   * and the release goes on in the background.
+   * Rejects with `not-held` if there is no such hold, or if this caller's `lock` has failed during
+   * it. If the lock has passed on, it ends the hold, and rejects with `not-held` or
+   * `session-expired`. If the cluster does not respond, it resolves, and the release goes on in the
+   * background.
    */
   unlock(name: Key): Promise<void>;
   /**

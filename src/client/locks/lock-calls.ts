@@ -75,6 +75,11 @@ export class LockCalls {
   async lock(name: Key, options: LockOptions): Promise<Lock> {
     knownOptions('lock', options);
     const key = encodeKey(name, 'name');
+    const take = (): Promise<Hold> => this.#lock(key, options);
+    return await (options.session === undefined ? this.#ownHolds.track(key, take) : take());
+  }
+
+  async #lock(key: ByteString, options: LockOptions): Promise<Hold> {
     const origin = this.#warnings.origin();
     const request = lockRequest(this.#calls, options);
     const nested = this.#nesting.check([key], request);
@@ -380,7 +385,10 @@ export class LockCalls {
     const send = (fenced: PutCommand): Promise<Applied> =>
       this.#attempt(command.key, ref, deadline, (one) => one.put(fenced, deadline, !ref));
     // Nobody has a fence while the turn is free.
-    if (ref === undefined) return this.#locks.turns.tryNow(command.key, () => send(command));
+    if (ref === undefined) {
+      const { key } = command;
+      return this.#ownHolds.track(key, () => this.#locks.turns.tryNow(key, () => send(command)));
+    }
     const fenced = this.fences.ofKey(command, ref);
     if (fenced instanceof Promise) return fenced;
     return send(fenced).catch((error: unknown) => this.fences.rejected(fenced, ref, error));

@@ -1,4 +1,4 @@
-/** Ends a hold for `unlock(name)`, which does not know its caller. */
+/** Ends a hold for `unlock(name)`, which has no handle. */
 import { HoldfastError } from '../../base/index.ts';
 import { ANY_TOKEN, type ByteString } from '../../registry/schema/index.ts';
 import type { LockRef } from '../api/keys.ts';
@@ -6,7 +6,8 @@ import { isTemporary } from '../calls/retry-with-backoff.ts';
 import { registryClosed } from '../link/errors.ts';
 import { textOf } from '../values/records.ts';
 import { isFenced } from './entry.ts';
-import type { Hold } from './hold.ts';
+import { FailedCalls } from './failed-calls.ts';
+import { Hold } from './hold.ts';
 import { isOver } from './lock-errors.ts';
 import type { Caller, EntryDriver, Locks } from './locks.ts';
 
@@ -14,9 +15,26 @@ export class OwnHolds {
   readonly #locks: Locks;
   /** The holds of `lock` that several callers can have at once. Each has a session of its own. */
   readonly #shares = new Map<ByteString, Set<Hold>>();
+  readonly #failed = new FailedCalls();
 
   constructor(locks: Locks) {
     this.#locks = locks;
+  }
+
+  /**
+   * Runs a call whose hold `unlock(name)` may end. It must precede the caller's first `await`.
+   * @param take resolves to the hold, or to anything else if that is the turn
+   */
+  async track<T>(name: ByteString, take: () => Promise<T>): Promise<T> {
+    const call = this.#failed.begin(name);
+    try {
+      const result = await take();
+      call.token = (result instanceof Hold ? result : this.#turn(name))?.token;
+      return result;
+    } catch (error) {
+      this.#failed.fail(call, this.#holds(name));
+      throw error;
+    }
   }
 
   addShare(hold: Hold): void {
@@ -32,6 +50,7 @@ export class OwnHolds {
   async end(name: ByteString, unlock: (lock: LockRef) => Promise<void>): Promise<void> {
     const shares = [...(this.#shares.get(name) ?? [])];
     const lock = this.#find(name, shares);
+    if (this.#failed.wasBlockedBy(name, this.#holds(name))) throw heldByAnother(name);
     const share = shares.find((one) => one === lock);
     const loss = share?.lossError;
     if (shares.length > 1) share?.abort(endedByName(share));
@@ -59,6 +78,11 @@ export class OwnHolds {
     throw new HoldfastError('not-held', `${text}: ${remedy}. \`withLock\` unlocks by itself`);
   }
 
+  #holds(name: ByteString): LockRef[] {
+    const turn = this.#turn(name);
+    return [...(this.#shares.get(name) ?? []), ...(turn === undefined ? [] : [turn])];
+  }
+
   /** Lost holds count, also those of former sessions, since their end passes the turn on. */
   #turn(name: ByteString): LockRef | undefined {
     for (const { entries } of this.#locks.own) {
@@ -68,6 +92,12 @@ export class OwnHolds {
     }
     return undefined;
   }
+}
+
+function heldByAnother(name: ByteString): HoldfastError {
+  const text = `this caller did not get lock '${textOf(name)}', and another one holds it`;
+  const remedy = 'call `lock` before the `try`, or end a hold with its lock.unlock()';
+  return new HoldfastError('not-held', `${text}: ${remedy}`);
 }
 
 /** The handle may be that of another caller, whose signal could no longer report a loss. */
