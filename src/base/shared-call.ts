@@ -12,16 +12,12 @@ export class SharedCall {
   /** `begin` must not throw synchronously. */
   run(begin: () => Promise<void>): Promise<void> {
     if (this.#result !== undefined) return this.#result;
-    let start!: () => void;
-    const result = new Promise<void>((resolve, reject) => {
-      const failed = (error: unknown): void => {
-        this.#result = undefined;
-        reject(error);
-      };
-      start = () => void begin().then(resolve, failed);
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    this.#result = promise;
+    void begin().then(resolve, (error: unknown) => {
+      this.#result = undefined;
+      reject(error);
     });
-    this.#result = result;
-    start();
-    return result;
+    return promise;
   }
 }

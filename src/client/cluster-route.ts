@@ -152,8 +152,7 @@ export function probeAll(
   timeoutMs: number,
 ): Promise<EndpointStatus[]> {
   const { endpoints } = settings;
-  let responded: () => void;
-  const firstResponse = new Promise<void>((resolve) => (responded = resolve));
+  const { promise: firstResponse, resolve: responded } = Promise.withResolvers<void>();
   const lag = { firstResponse, maxMs: Math.max(STATUS_LAG_MS, STATUS_SHARE * timeoutMs) };
   const ask = (endpoint: string, open: OpenEndpoint): Promise<EndpointStatus> =>
     probe(endpoint, open, systemClientEnvironment, timeoutMs, lag);

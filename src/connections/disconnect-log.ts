@@ -45,8 +45,7 @@ export class DisconnectLog {
     this.#timer ??= setTimeout(() => this.#endInterval(), INTERVAL_MS).unref();
     const fits = this.#kinds.size < MAX_KINDS || this.#kinds.has(entry.kind);
     const kind = fits ? entry.kind : OTHER_KINDS;
-    const repeats = this.#kinds.get(kind) ?? { logged: 0, omitted: 0, last: entry };
-    this.#kinds.set(kind, repeats);
+    const repeats = this.#kinds.getOrInsert(kind, { logged: 0, omitted: 0, last: entry });
     repeats.last = entry;
     if (repeats.logged >= entry.burst) {
       repeats.omitted += 1;

@@ -64,9 +64,7 @@ export class ResponseScheduler {
   /** Queues a response. Its `begin` may be called before this returns. */
   add(connection: object, response: LargeResponse): void {
     const empty = { count: 0, heapBytes: 0, waiting: new Set(), begun: new Set() } as Queue;
-    const queue = this.#queues.get(connection) ?? empty;
-    this.#queues.set(connection, queue);
-    queue.waiting.add(response);
+    this.#queues.getOrInsert(connection, empty).waiting.add(response);
     this.#beginNext();
   }
 

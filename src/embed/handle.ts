@@ -46,9 +46,9 @@ export class Handle {
   readonly registry: RegistryClient;
   readonly jobs: ClientJobs;
   readonly members: MemberCalls;
+  readonly #ended = Promise.withResolvers<HoldfastError | undefined>();
   /** Resolves to undefined after `stop`, or to the failure of the backend. */
-  readonly stopped: Promise<HoldfastError | undefined>;
-  #onStopped!: (why: HoldfastError | undefined) => void;
+  readonly stopped: Promise<HoldfastError | undefined> = this.#ended.promise;
   readonly #environment: ClientEnvironment;
   readonly #leaderships: Leaderships;
   readonly #machines: LocalMachines;
@@ -71,7 +71,6 @@ export class Handle {
     this.registry = registry;
     this.jobs = registry.jobs;
     this.members = members;
-    this.stopped = new Promise((resolve) => (this.#onStopped = resolve));
     this.#environment = environment;
     this.#leaderships = parts.leaderships ?? new Leaderships(name);
     const unhosted = { machineOf: service?.emptyMachine ?? (() => undefined), serves: () => false };
@@ -144,7 +143,7 @@ export class Handle {
     this.#stopper = undefined;
     this.#leaderships.end();
     await this.registry.close();
-    this.#onStopped(this.#failure);
+    this.#ended.resolve(this.#failure);
   }
 }
 

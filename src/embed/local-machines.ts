@@ -108,7 +108,8 @@ export class LocalMachines {
         '`machine` takes what defineStateMachine returned',
       );
     }
-    return { name, callsOver: (machine) => callsOn(machine, this.#find(name ?? '')) };
+    const local = () => this.#machines.getOrInsertComputed(name ?? '', (key) => this.#create(key));
+    return { name, callsOver: (machine) => callsOn(machine, local()) };
   }
 
   /**
@@ -130,11 +131,9 @@ export class LocalMachines {
     this.#stopping.abort();
   }
 
-  #find(name: string): LocalMachine {
-    const known = this.#machines.get(name);
-    if (known !== undefined) return known;
+  #create(name: string): LocalMachine {
     const { registry, leaderships, warn, ...shared } = this.#host;
-    const machine: LocalMachine = {
+    return {
       ...shared,
       guest: () => registry().machineOf(name),
       isServed: () => registry().serves(name),
@@ -149,7 +148,5 @@ export class LocalMachines {
         return () => this.#finishing.delete(finish);
       },
     };
-    this.#machines.set(name, machine);
-    return machine;
   }
 }

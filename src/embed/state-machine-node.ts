@@ -123,7 +123,8 @@ async function begin(parts: Parts, signal: AbortSignal): Promise<MachineNode> {
 }
 
 class MachineNode extends ControlledNode implements StateMachineNode, LeadingNode {
-  readonly stopped: Promise<HoldfastError | undefined>;
+  readonly #ended = Promise.withResolvers<HoldfastError | undefined>();
+  readonly stopped: Promise<HoldfastError | undefined> = this.#ended.promise;
   readonly stopper: NodeStop;
   readonly stateMachine: StateMachine;
   readonly leading: Leaderships;
@@ -133,7 +134,6 @@ class MachineNode extends ControlledNode implements StateMachineNode, LeadingNod
   readonly #slowMonitor: SlowMachineMonitor;
   readonly #stopping = new SharedCall();
   #failure: HoldfastError | undefined;
-  #over!: (why: HoldfastError | undefined) => void;
 
   constructor(parts: Parts) {
     const { resolved, log, tls, listener } = parts;
@@ -155,7 +155,6 @@ class MachineNode extends ControlledNode implements StateMachineNode, LeadingNod
       { handOverMs: undefined, stopTimeoutMs: settings.stopTimeoutMs },
       { now: () => environment.now(), leave: (plan) => this.#leave(plan) },
     );
-    this.stopped = new Promise((resolve) => (this.#over = resolve));
     void this.stopped.then(() => leading.end());
     void this.stopped.then(() => listener.close());
   }
@@ -230,7 +229,7 @@ class MachineNode extends ControlledNode implements StateMachineNode, LeadingNod
     // proposed right after `stop`.
     if (saving !== undefined) await saving;
     await this.#node.stop();
-    this.#over(this.#failure);
+    this.#ended.resolve(this.#failure);
   }
 
   /** Ends with the error once the store is closed, so that the program can open it again. */
@@ -238,7 +237,7 @@ class MachineNode extends ControlledNode implements StateMachineNode, LeadingNod
     this.#failure = why;
     this.leading.end();
     await this.#node.stop();
-    this.#over(why);
+    this.#ended.resolve(why);
   }
 }
 

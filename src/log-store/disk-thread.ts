@@ -68,11 +68,6 @@ for (;;) {
 }
 `;
 
-/** Node.js has had this function since release 16, but the types of ES2023 lack it. */
-const atomics = Atomics as unknown as {
-  waitAsync: (state: Int32Array, index: number, value: number) => { value: Promise<unknown> };
-};
-
 export class DiskThread {
   readonly #state = new Int32Array(new SharedArrayBuffer(4));
   readonly #numbers = new Float64Array(new SharedArrayBuffer(32));
@@ -150,7 +145,7 @@ export class DiskThread {
     this.#worker?.ref();
     // The notification of the previous task may arrive late, so a wakeup proves nothing.
     while (Atomics.load(this.#state, 0) === BUSY) {
-      await atomics.waitAsync(this.#state, 0, BUSY).value;
+      await Atomics.waitAsync(this.#state, 0, BUSY).value;
     }
     this.#worker?.unref();
     this.#hasTask = false;

@@ -29,16 +29,18 @@ import { Search } from './leader-search.ts';
 const FORGET_CLUSTER_MS = 30_000;
 
 export class Replica {
+  readonly #ready = Promise.withResolvers<void>();
   /**
    * Resolves once this replica is ready, so that an orchestrator may stop another one. Rejects if
    * this replica ends first.
    */
-  readonly ready: Promise<void>;
+  readonly ready: Promise<void> = this.#ready.promise;
+  readonly #ended = Promise.withResolvers<HoldfastError | undefined>();
   /**
    * Resolves when the replica and its node have stopped for good: to undefined, or to the error
    * that ended the replica.
    */
-  readonly ended: Promise<HoldfastError | undefined>;
+  readonly ended: Promise<HoldfastError | undefined> = this.#ended.promise;
   readonly #settings: ReplicaSettings;
   readonly #host: ReplicaHost;
   readonly #slot: NodeSlot;
@@ -50,8 +52,6 @@ export class Replica {
   readonly #passage: Passage | undefined;
   readonly #closing: Closing | undefined;
   readonly #startedAtMs: number;
-  #settleReady: (error: HoldfastError | undefined) => void = () => undefined;
-  #settleEnded: (error: HoldfastError | undefined) => void = () => undefined;
   #phase: Phase = FIRST_PHASE;
   #placement: Placement | undefined;
   #placedAtMs: number;
@@ -89,11 +89,7 @@ export class Replica {
     };
     this.#passage = backups && new Passage({ ...parts, ...hooks, cluster: this.#cluster, backups });
     this.#initiative = new Initiative({ ...parts, passage: this.#passage });
-    this.ready = new Promise((resolve, reject) => {
-      this.#settleReady = (error) => (error === undefined ? resolve() : reject(error));
-    });
     this.ready.catch(() => undefined);
-    this.ended = new Promise((resolve) => (this.#settleEnded = resolve));
   }
 
   /** Starts the replica. Call it once the replica's port is open. */
@@ -422,7 +418,7 @@ export class Replica {
     this.#report({ type: 'ready', atMs: this.#host.environment.now() });
     this.#cluster.boundId = clusterId;
     this.#host.environment.log('info', `ready as a ${this.status().role}`);
-    this.#settleReady(undefined);
+    this.#ready.resolve();
   }
 
   /**
@@ -488,10 +484,10 @@ export class Replica {
     this.#closing?.end();
     this.#cancelTimer();
     const settle = (): void => {
-      this.#settleReady(
+      this.#ready.reject(
         why ?? new HoldfastError('stopped', 'this replica was stopped before it was ready'),
       );
-      this.#settleEnded(why);
+      this.#ended.resolve(why);
     };
     const closed = this.#slot.close(isRemoved).then(() => edit && this.#host.editStore(edit));
     closed.then(settle, settle);

@@ -61,8 +61,7 @@ export function intermediateAnchors(all: X509Certificate[]): X509Certificate[] {
 export function loadTls(tls: TlsInput): SecureContext {
   const options = secureOptions(tls);
   try {
-    if (!contexts.has(options)) contexts.set(options, createSecureContext(options));
-    return contexts.get(options)!;
+    return contexts.getOrInsertComputed(options, createSecureContext);
   } catch (cause) {
     const message = `tls.cert and tls.key cannot be used: ${messageOf(cause)}`;
     throw new HoldfastError('invalid-argument', message, { cause });

@@ -65,7 +65,7 @@ export class RecordList {
 
   /** Adds a note, unless an earlier line has the same. */
   note(text: string): void {
-    if (!this.#notes.has(text)) this.#notes.set(text, this.#at);
+    this.#notes.getOrInsert(text, this.#at);
   }
 
   /** Returns the error that rejects the whole input, for a fault at this offset. */

@@ -96,7 +96,7 @@ export function clusterConflictIn(rows: readonly StatusRow[]): string[] {
   for (const { endpoint, status } of rows) {
     if (status === undefined || status.clusterId === '' || status.replica !== undefined) continue;
     const { id, clusterId } = status;
-    clusters.set(clusterId, [...(clusters.get(clusterId) ?? []), memberAt(id, endpoint)]);
+    clusters.getOrInsert(clusterId, []).push(memberAt(id, endpoint));
   }
   if (clusters.size < 2) return [];
   const groups = Array.from(clusters, ([id, nodes]) => `${nodes.join(', ')} in ${id}`);

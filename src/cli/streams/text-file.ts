@@ -22,9 +22,7 @@ export async function decodeText(
   source: string,
 ): Promise<string> {
   try {
-    const chunks: Buffer[] = [];
-    for await (const chunk of input) chunks.push(chunk);
-    return (await toUtf8(Buffer.concat(chunks))).toString();
+    return (await toUtf8(Buffer.concat(await Array.fromAsync(input)))).toString();
   } catch (error) {
     const reason =
       error instanceof ExitError ? 'it is not text in UTF-8: save it as UTF-8' : messageOf(error);

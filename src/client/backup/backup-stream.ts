@@ -74,18 +74,18 @@ class StartedCall {
 
 /** One attempt to get a backup from one endpoint. */
 class BackupCall implements Exchange {
+  readonly #begun = Promise.withResolvers<BackupOrigin | HoldfastError>();
   /**
    * Resolves once the node starts the backup, to the backup's origin (cluster, node and revision),
    * or else to the error. Never rejects.
    */
-  readonly started: Promise<BackupOrigin | HoldfastError>;
+  readonly started: Promise<BackupOrigin | HoldfastError> = this.#begun.promise;
   readonly #connection: Connection;
   readonly #source: BackupSource;
   readonly #options: BackupOptions;
   readonly #ignoreAbort: (() => void) | undefined;
   readonly #cancelTimer: () => void;
   readonly #chunks: Uint8Array[] = [];
-  #start: (outcome: BackupOrigin | HoldfastError) => void = () => {};
   #wake: () => void = () => {};
   #id = 0;
   /** How the transfer ended; undefined while the backup is still being received. */
@@ -95,9 +95,6 @@ class BackupCall implements Exchange {
     const { signal } = options;
     this.#source = source;
     this.#options = options;
-    this.started = new Promise((resolve) => {
-      this.#start = resolve;
-    });
     const { startTimeoutMs, environment } = source;
     this.#cancelTimer = environment.setTimer(startTimeoutMs, () => {
       this.#finish(
@@ -133,7 +130,7 @@ class BackupCall implements Exchange {
     switch (response.type) {
       case 'backupStarted':
         this.#cancelTimer();
-        this.#start(response.origin);
+        this.#begun.resolve(response.origin);
         return;
       case 'backupChunk':
         this.#chunks.push(response.payload);
@@ -195,7 +192,7 @@ class BackupCall implements Exchange {
     this.#end = { error };
     this.#cancelTimer();
     this.#ignoreAbort?.();
-    this.#start(error ?? bugError('the backup ended before its header: start it again'));
+    this.#begun.resolve(error ?? bugError('the backup ended before its header: start it again'));
     this.#wake();
     this.#connection.forget(this.#id);
     this.#connection.close('the backup has ended');

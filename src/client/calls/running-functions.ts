@@ -166,8 +166,7 @@ export class RunningFunctions {
   async #waitUntil(deadlineMs: () => number): Promise<void> {
     const environment = this.#environment;
     for (let untilMs = deadlineMs(); untilMs > environment.now(); untilMs = deadlineMs()) {
-      let listener!: () => void;
-      const changed = new Promise<void>((resolve) => (listener = resolve));
+      const { promise: changed, resolve: listener } = Promise.withResolvers<void>();
       this.#listeners.add(listener);
       await settledWithin(changed, Math.ceil(untilMs - environment.now()), environment);
       this.#listeners.delete(listener);

@@ -29,8 +29,7 @@ export function fillsMemory(calls: number, valueBytes = 0, laterBytes = 0): bool
 }
 
 export function rejectionForMemory(environment: ClientEnvironment): Promise<never> {
-  if (!REJECTIONS.has(environment)) REJECTIONS.set(environment, new Rejections(environment, full));
-  return REJECTIONS.get(environment)!.later();
+  return REJECTIONS.getOrInsertComputed(environment, (key) => new Rejections(key, full)).later();
 }
 
 function full(): HoldfastError {

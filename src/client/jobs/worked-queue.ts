@@ -21,9 +21,9 @@ const MAX_REST_MS = 30_000;
 export class WorkedQueue {
   settings: WorkSettings;
   readonly runs: Set<Run> = new Set();
+  readonly #registration = Promise.withResolvers<void>();
   /** Resolves at the cluster's first response. */
-  readonly registered: Promise<void>;
-  #onRegistered!: () => void;
+  readonly registered: Promise<void> = this.#registration.promise;
   readonly #host: JobsHost;
   readonly #onDue: () => void;
   #isDue = true;
@@ -42,7 +42,6 @@ export class WorkedQueue {
     this.#host = host;
     this.settings = settings;
     this.#onDue = onDue;
-    this.registered = new Promise((resolve) => (this.#onRegistered = resolve));
   }
 
   /** Later runs get this handler, and count against one `concurrency` with the present ones. */
@@ -104,7 +103,7 @@ export class WorkedQueue {
    */
   received(claims: JobClaims, session: WorkerSession, revision: number, level: number): void {
     const { error, dateRequest, nextInMs } = claims;
-    this.#onRegistered();
+    this.#registration.resolve();
     this.#plan = undefined;
     this.#wakeIn(RETRY_MS);
     if (error !== undefined) throw new Error(shownRejection(error.message));

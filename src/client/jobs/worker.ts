@@ -27,8 +27,8 @@ const GIVE_UP_MS = 60_000;
 export class JobWorker {
   /** Whether handlers wait for `resume`. */
   isPaused: boolean;
-  readonly stopped: Promise<void>;
-  #settle!: (stopping: Promise<void>) => void;
+  readonly #stop = Promise.withResolvers<void>();
+  readonly stopped: Promise<void> = this.#stop.promise;
   readonly #host: JobsHost;
   readonly #queues = new Map<string, WorkedQueue>();
   readonly #runs = new Set<Run>();
@@ -51,7 +51,6 @@ export class JobWorker {
     this.#host = host;
     this.isPaused = host.process?.isService === true;
     this.#warnings = new RepeatedWarnings(host.environment);
-    this.stopped = new Promise((resolve) => (this.#settle = resolve));
   }
 
   /** The node in whose process this worker runs; empty for a client. */
@@ -144,7 +143,7 @@ export class JobWorker {
   stop(drainMs: number | undefined): Promise<void> {
     if (!this.#isStopping || drainMs !== undefined) this.abortIn(drainMs);
     this.#on({ type: 'stop' });
-    this.#settle((this.#drained ??= this.#drain()));
+    this.#stop.resolve((this.#drained ??= this.#drain()));
     if (this.#session !== undefined) this.#pump();
     return this.#drained;
   }
@@ -203,7 +202,7 @@ export class JobWorker {
         const isFinal = this.#node === '' && FINAL.has((error as HoldfastError).code);
         rejectedAtMs = isFinal ? Math.min(rejectedAtMs, environment.now()) : Infinity;
         if (!this.#isStopping && environment.now() - rejectedAtMs >= GIVE_UP_MS) {
-          this.#settle(Promise.reject(error));
+          this.#stop.resolve(Promise.reject(error));
           void this.stop(0);
           break;
         }

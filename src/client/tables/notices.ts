@@ -128,10 +128,8 @@ export class NoticeStream implements Notices {
   async #next(): Promise<IteratorResult<Notice, undefined>> {
     this.#acknowledger.add(this.#delivered.splice(0));
     const before = this.#responded;
-    let responded: (() => void) | undefined;
-    this.#responded = new Promise((resolve) => {
-      responded = resolve;
-    });
+    const { promise, resolve: responded } = Promise.withResolvers<void>();
+    this.#responded = promise;
     try {
       await before;
       while (!this.ended && this.#queue.length === 0) await this.#untilWoken();
@@ -142,7 +140,7 @@ export class NoticeStream implements Notices {
       await this.left;
       return this.#endResult();
     } finally {
-      responded?.();
+      responded();
     }
   }
 

@@ -130,9 +130,7 @@ export class TableHandle implements Table {
   }
 
   async toList(options: EntriesOptions = {}): Promise<RegistryRecord[]> {
-    const all: RegistryRecord[] = [];
-    for await (const record of this.entries(options)) all.push(record);
-    return all;
+    return await Array.fromAsync(this.entries(options));
   }
 
   async erase(key: Key, options: WriteOptions = {}): Promise<void> {

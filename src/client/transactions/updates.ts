@@ -121,12 +121,8 @@ export class Updates {
   }
 
   #queueOf(name: ByteString): UpdateQueue {
-    let queue = this.#queues.get(name);
-    if (queue === undefined) {
-      queue = new UpdateQueue(this.#calls.environment, () => timedOut(name, 'queue'));
-      this.#queues.set(name, queue);
-    }
-    return queue;
+    const create = () => new UpdateQueue(this.#calls.environment, () => timedOut(name, 'queue'));
+    return this.#queues.getOrInsertComputed(name, create);
   }
 
   /** Ends the updates that wait. */

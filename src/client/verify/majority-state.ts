@@ -36,14 +36,8 @@ export type Verdict = Omit<Verification, 'index' | 'revision'>;
 
 /** Groups the members by their data, and finds the group that has a majority, or has `from`. */
 export function verdictOf(readings: readonly Reading[], from?: string): Verdict {
-  const groups = new Map<string, Read[]>();
-  for (const reading of readings) {
-    if (reading.type !== 'read') continue;
-    const holds = `${reading.root} ${reading.revision} ${reading.machines}`;
-    const group = groups.get(holds);
-    if (group === undefined) groups.set(holds, [reading]);
-    else group.push(reading);
-  }
+  const reads = readings.filter((reading) => reading.type === 'read');
+  const groups = Map.groupBy(reads, (one) => `${one.root} ${one.revision} ${one.machines}`);
   const voters = readings.filter(({ member }) => member.role === 'voter').length;
   const largest = [...groups.values()].toSorted((a, b) => votesOf(b) - votesOf(a))[0] ?? [];
   const majority = votesOf(largest) * 2 > voters;

@@ -34,9 +34,8 @@ export async function keptPuts(
   const puts = new Map<Revision, KeyEvent[]>();
   for await (const { records } of pages) {
     for (const record of records.filter(({ modRevision }) => modRevision >= next)) {
-      const events = puts.get(record.modRevision) ?? [];
+      const events = puts.getOrInsert(record.modRevision, []);
       events.push({ type: 'put', record, previous: undefined, cause: 'request' });
-      puts.set(record.modRevision, events);
     }
   }
   const inOrder = [...puts].toSorted(([a], [b]) => a - b);

@@ -77,12 +77,11 @@ const DONE: IteratorReturnResult<undefined> = { done: true, value: undefined };
  * events that arrive again are dropped.
  */
 export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
-  readonly started: Promise<{ readonly revision: number }>;
+  readonly #start = Promise.withResolvers<{ readonly revision: number }>();
+  readonly started: Promise<{ readonly revision: number }> = this.#start.promise;
   readonly #options: WatchStreamOptions<Item>;
   readonly #ignoreAbort: (() => void) | undefined;
   readonly #attachment: WatchAttachment;
-  #resolveStarted: (start: { readonly revision: number }) => void = () => {};
-  #rejectStarted: (error: HoldfastError) => void = () => {};
   #next: number;
   /** The cluster whose revisions `#next` counts. */
   #clusterId: string;
@@ -107,10 +106,6 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     this.#options = options;
     this.#next = options.from;
     this.#clusterId = options.calls.link.clusterId ?? '';
-    this.started = new Promise((resolve, reject) => {
-      this.#resolveStarted = resolve;
-      this.#rejectStarted = reject;
-    });
     // Avoids an unhandled rejection if `started` is ignored. The iteration throws the error too.
     this.started.catch(() => undefined);
     this.#attachment = options.calls.link.watch(this);
@@ -225,7 +220,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
       this.#options.calls.noteSeen(revision);
       this.#next = Math.max(revision, this.#options.seenRevision) + 1;
     }
-    this.#resolveStarted({ revision: this.#next - 1 });
+    this.#start.resolve({ revision: this.#next - 1 });
     this.#clusterId = this.#options.calls.link.clusterId ?? '';
     this.#keepsUp ??= true;
     let wanted = -1;
@@ -297,7 +292,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     const read = () => keptPuts(kept(first), subject.filter, this.#next);
     const puts = await retryWithBackoff(read, calls.environment, this.#reading.signal);
     this.#reading = undefined;
-    this.#resolveStarted({ revision: this.#next - 1 });
+    this.#start.resolve({ revision: this.#next - 1 });
     this.#received([...puts, { revision: first, events: [] }], 0);
   }
 
@@ -321,7 +316,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     this.#reading?.abort();
     this.#ignoreAbort?.();
     this.#attachment?.close();
-    this.#rejectStarted(error ?? closedError());
+    this.#start.reject(error ?? closedError());
     for (const waiter of this.#progressWaiters) waiter.reject(error ?? closedError());
     this.#progressWaiters.clear();
     const waiters = this.#waiters.splice(0);

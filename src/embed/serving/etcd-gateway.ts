@@ -73,9 +73,8 @@ export function etcdView(server: RunningServer, usesTls: boolean, version: strin
       if (rejection !== undefined) return rejection;
       // Read now, since a closed socket no longer has its address.
       const client = clientOn(socket);
-      const backlog =
-        backlogs.get(socket) ?? new GatewayBackpressure(connection, server.service.limits);
-      backlogs.set(socket, backlog);
+      const create = () => new GatewayBackpressure(connection, server.service.limits);
+      const backlog = backlogs.getOrInsertComputed(socket, create);
       return {
         connection,
         get isGuest() {

@@ -95,23 +95,17 @@ class FakeHost extends TestClock implements JobsHost {
   #rules!: JobsMachine;
   readonly #events = new EventEmitter();
   /** The worker's commands wait for this, so that no handler runs outside of `advance`. */
-  #resumed!: Promise<void>;
-  #release!: () => void;
+  #resumed = Promise.withResolvers<void>();
   /** The calls of `resume` that no `hold` has followed. */
-  #movers = 1;
-
-  constructor(options: TestJobsOptions) {
-    super(options);
-    this.hold();
-  }
+  #movers = 0;
 
   resume(): void {
     this.#movers += 1;
-    this.#release();
+    this.#resumed.resolve();
   }
 
   hold(): void {
-    if (--this.#movers === 0) this.#resumed = new Promise((resolve) => (this.#release = resolve));
+    if (--this.#movers === 0) this.#resumed = Promise.withResolvers();
   }
 
   readonly environment: JobsHost['environment'] = {
@@ -149,7 +143,7 @@ class FakeHost extends TestClock implements JobsHost {
     const wants = command.wants.map((want) => ({ ...want, count: 0 }));
     if (command.worker)
       this.#apply(encodeRequest({ ...command, ended: [], wants, leaves: [] }).body);
-    await this.#resumed;
+    await this.#resumed.promise;
     const result = this.#apply(body);
     const claims = decodeResult(result) as JobClaims[];
     if (claims.some(({ runs }) => runs.length > 0)) this.claimedAtMs = machineClock.now();

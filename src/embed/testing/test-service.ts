@@ -213,7 +213,7 @@ class TestHost implements ServiceHost {
   }
 
   readonly #isYoung = (work: object): boolean => {
-    if (!this.#seenAtMs.has(work)) this.#seenAtMs.set(work, machineClock.now());
-    return machineClock.now() < this.#seenAtMs.get(work)! + this.#clock.patienceMs;
+    const seenAtMs = this.#seenAtMs.getOrInsert(work, machineClock.now());
+    return machineClock.now() < seenAtMs + this.#clock.patienceMs;
   };
 }

@@ -45,8 +45,7 @@ export class BackendHost implements WorkerCalls {
   readonly #aborted = new AbortController();
   /** Those of all nodes that this process runs, one after another. */
   readonly #leading = new Leaderships('the node in a Worker');
-  readonly #left: Promise<void>;
-  #onLeft!: () => void;
+  readonly #left = Promise.withResolvers<void>();
   /** `start` sets these two. Until that resolves, the program calls only `abortStart`. */
   #hosted!: Hosted;
   #opened!: OpenBackend;
@@ -61,7 +60,6 @@ export class BackendHost implements WorkerCalls {
     this.#clock = clock;
     this.#hello = hello;
     this.#prepare = prepare;
-    this.#left = new Promise((resolve) => (this.#onLeft = resolve));
     this.program = new PortCalls(hello.calls, this);
     this.program.notify('serving');
   }
@@ -113,7 +111,7 @@ export class BackendHost implements WorkerCalls {
       failure = why;
       return why && this.stop(stopPlan({ handOverMs: 0, stopTimeoutMs: undefined }));
     });
-    await this.#left;
+    await this.#left.promise;
     return failure && sentError(failure);
   }
 
@@ -128,14 +126,14 @@ export class BackendHost implements WorkerCalls {
       if (this.#runningHandlers > 0) return "the state machines' side effects";
       return isRead ? 'the work of `leaderships()`' : undefined;
     };
-    void new HandlerWatch(this.#clock, node, ping, work).during(this.#left);
+    void new HandlerWatch(this.#clock, node, ping, work).during(this.#left.promise);
   }
 
   stop(plan: StopPlan): Promise<void> {
     const { handle, stopper } = this.#effects ?? {};
     stopper?.shorten(plan);
     const leaving = handle?.stop({ handOver: plan.handOverMs }) ?? this.#opened.leave(plan);
-    return leaving.finally(this.#onLeft);
+    return leaving.finally(this.#left.resolve);
   }
 
   announceLeaving(handOverMs: number): void {

@@ -33,8 +33,7 @@ export class WorkerLink {
   readonly #log: NodeLogger;
   readonly #reads: BlockingCalls<WorkerReads>;
   /** Resolves to the reason when the Worker has exited, or was given up. */
-  readonly #exited: Promise<HoldfastError>;
-  #onExit!: (why: HoldfastError) => void;
+  readonly #exited = Promise.withResolvers<HoldfastError>();
   readonly #endHandshake: () => void;
   readonly #last = new Map<string, unknown>();
   #isServing = false;
@@ -51,7 +50,6 @@ export class WorkerLink {
     const [calls, reads, responses] = [openPorts(), openPorts(), sharedNumber()];
     this.calls = new PortCalls(calls.port1, { report, print, ...this.#programCalls() });
     this.#reads = new BlockingCalls(reads.port1, responses);
-    this.#exited = new Promise((resolve) => (this.#onExit = resolve));
     let cause: unknown;
     worker.once('error', (error) => (cause = error));
     worker.once('exit', (code) => this.#end(this.#exitError(code, cause)));
@@ -82,7 +80,7 @@ export class WorkerLink {
       this.#last.set('status', started.status);
       return started;
     } catch (error) {
-      const why = this.calls.isClosed ? await this.#exited : error;
+      const why = this.calls.isClosed ? await this.#exited.promise : error;
       this.#close();
       throw startError(why, signal);
     } finally {
@@ -99,7 +97,7 @@ export class WorkerLink {
       const why = await this.calls.call('run');
       return why && (receivedError(why) as HoldfastError);
     } catch {
-      const why = await this.#exited;
+      const why = await this.#exited.promise;
       this.#log.write('error', why.message);
       return why;
     } finally {
@@ -130,7 +128,7 @@ export class WorkerLink {
 
   #end(why: HoldfastError): void {
     this.calls.close();
-    this.#onExit(why);
+    this.#exited.resolve(why);
   }
 
   /** Returns undefined if the thread is busy or has ended. */

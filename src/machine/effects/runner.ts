@@ -127,8 +127,8 @@ export class EffectRunner<E> {
     const { counter } = this.#parts;
     if (!this.#counted.has(job) && !this.#isOver && counter?.isSupported === true) {
       const { id } = job.pending;
-      let begin!: () => void;
-      this.#counted.set(job, { recorded: new Promise((resolve) => (begin = resolve)), begin });
+      const { promise: recorded, resolve: begin } = Promise.withResolvers<void>();
+      this.#counted.set(job, { recorded, begin });
       counter.reports.add(id, { count: [id, job.attempts + 1], recorded: begin });
     }
     return this.#counted.get(job)?.recorded;

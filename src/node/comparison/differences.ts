@@ -78,8 +78,7 @@ function byEntry(lists: Responses<readonly ListedEntry[]>): Iterable<Versions> {
   for (const [member, list] of lists) {
     for (const entry of list) {
       const name = JSON.stringify([entry.property, entry.key]);
-      const versions = entries.get(name) ?? new Map<NodeId, ListedEntry>();
-      entries.set(name, versions.set(member, entry));
+      entries.getOrInsert(name, new Map()).set(member, entry);
     }
   }
   return entries.values();
@@ -118,11 +117,7 @@ function grouped<Id extends string>(
   members: readonly Id[],
   hashAt: (id: Id) => unknown,
 ): { readonly members: readonly Id[]; readonly isMissing: boolean }[] {
-  const groups = new Map<unknown, Id[]>();
-  for (const id of members) {
-    const hash = hashAt(id);
-    groups.set(hash, [...(groups.get(hash) ?? []), id]);
-  }
+  const groups = Map.groupBy(members, (id) => hashAt(id));
   const all = Array.from(groups, ([hash, ids]) => ({
     members: ids,
     isMissing: hash === undefined,

@@ -180,8 +180,7 @@ export class StateRepair {
   wanted(request: SnapshotReadRequest): void {
     const { raft, applier, saver, snapshotSender, firstSnapshot } = this.#node;
     if (firstSnapshot.isMissing) return raft.snapshotChunkSent(request, 'failed');
-    const index = this.#freshFrom.get(request.to) ?? applier.index;
-    this.#freshFrom.set(request.to, index);
+    const index = this.#freshFrom.getOrInsert(request.to, applier.index);
     const isStale = request.offset === 0 && request.snapshot.index < index;
     if (!isStale || !saver.prefersNewerThan(request.snapshot.index))
       return snapshotSender.wanted(request);

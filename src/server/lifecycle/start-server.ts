@@ -93,24 +93,20 @@ interface ServerContext extends ServerHooks {
 
 class Server implements RunningServer {
   readonly address: string;
-  readonly stopped: Promise<HoldfastError | undefined>;
+  readonly #end = Promise.withResolvers<HoldfastError | undefined>();
+  readonly stopped: Promise<HoldfastError | undefined> = this.#end.promise;
   readonly #resolved: ResolvedOptions;
   readonly #environment: Environment;
   readonly #hooks: ServerHooks;
   readonly #audit: AuditFile | undefined;
   readonly #auditLog: AuditLog | undefined;
   readonly #maintenance: Maintenance;
-  /** Resolves `stopped`. */
-  #ended: (why: HoldfastError | undefined) => void = () => undefined;
   #instance: ServerInstance;
   #restartingEmpty: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | undefined;
 
   constructor(resolved: ResolvedOptions, { environment, audit, ...hooks }: ServerContext) {
     this.address = resolved.address;
-    this.stopped = new Promise((resolve) => {
-      this.#ended = resolve;
-    });
     this.#resolved = resolved;
     this.#environment = environment;
     this.#hooks = hooks;
@@ -165,7 +161,7 @@ class Server implements RunningServer {
     await stopInstance(this.#instance);
     this.#auditLog?.close();
     await this.#audit?.close();
-    this.#ended(undefined);
+    this.#end.resolve(undefined);
   }
 
   async #restartEmpty(): Promise<void> {
@@ -189,7 +185,7 @@ class Server implements RunningServer {
     this.#maintenance.stop();
     this.#auditLog?.close();
     void this.#audit?.close();
-    this.#ended(why);
+    this.#end.resolve(why);
   }
 
   /**

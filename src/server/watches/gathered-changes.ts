@@ -17,11 +17,7 @@ export class GatheredChanges {
   addPart(part: RevisionEvents, live: LiveWatches): void {
     const { revision } = part;
     for (const { group, selection, revisions } of live.select([part])) {
-      let known = this.#changes.get(group);
-      if (known === undefined) {
-        known = { group, selection, revision, events: [] };
-        this.#changes.set(group, known);
-      }
+      const known = this.#changes.getOrInsert(group, { group, selection, revision, events: [] });
       for (const { events } of revisions) for (const event of events) known.events.push(event);
     }
   }

@@ -48,8 +48,7 @@ export async function openWithBackups(
     },
   );
   isOpen = true;
-  let onFailed!: (why: HoldfastError | undefined) => void;
-  const failed = new Promise<HoldfastError | undefined>((resolve) => (onFailed = resolve));
+  const { promise: failed, resolve: onFailed } = Promise.withResolvers<HoldfastError | undefined>();
   void opened.failed?.then(onFailed);
   const leaving = new SharedCall();
   const leave: OpenBackend['leave'] = async (plan) => {

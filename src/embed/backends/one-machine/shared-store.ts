@@ -106,8 +106,8 @@ async function reachHolder(host: SharedStoreHost, events: BackendEvents): Promis
 
 class SharedStore implements OpenBackend {
   readonly link: RetryingLink;
-  readonly failed: Promise<HoldfastError>;
-  #onFailed!: (why: HoldfastError) => void;
+  readonly #failure = Promise.withResolvers<HoldfastError>();
+  readonly failed: Promise<HoldfastError> = this.#failure.promise;
   readonly #host: SharedStoreHost;
   readonly #events: BackendEvents;
   readonly #leaving = new AbortController();
@@ -122,7 +122,6 @@ class SharedStore implements OpenBackend {
   constructor(host: SharedStoreHost, events: BackendEvents) {
     this.#host = host;
     this.#events = events;
-    this.failed = new Promise((resolve) => (this.#onFailed = resolve));
     this.link = sharedLink(host, this.open);
   }
 
@@ -157,14 +156,13 @@ class SharedStore implements OpenBackend {
     if (this.#role.type === 'holder') return this.#role.tried;
     const mayTry = this.#host.environment.now() >= this.#role.notBeforeMs;
     if (!mayTry || this.#leaving.signal.aborted) return Promise.resolve();
-    let onTried!: () => void;
-    const tried = new Promise<void>((resolve) => (onTried = resolve));
+    const { promise: tried, resolve: onTried } = Promise.withResolvers<void>();
     const over = this.#hold(onTried)
       .then(
         () => (this.#role = CLIENT),
         (error: HoldfastError) => (this.#role = this.#afterFailure(error)),
       )
-      .then(onTried);
+      .then(() => onTried());
     this.#role = { type: 'holder', tried, over };
     return tried;
   }
@@ -275,6 +273,6 @@ class SharedStore implements OpenBackend {
 
   #fail(why: HoldfastError): void {
     this.link.giveUp(why.message);
-    this.#onFailed(why);
+    this.#failure.resolve(why);
   }
 }

@@ -42,12 +42,8 @@ export function keyValuesOnDemand(
   // ended.
   const chosen = new Map<SessionId, bigint>();
   const stable = {
-    of: (session: SessionId): bigint => {
-      if (session === 0) return 0n;
-      const id = chosen.get(session) ?? leases.of(session);
-      chosen.set(session, id);
-      return id;
-    },
+    of: (session: SessionId): bigint =>
+      session === 0 ? 0n : chosen.getOrInsertComputed(session, () => leases.of(session)),
   };
   return { length: records.length, at: (index) => keyValue(records.at(index)!, stable, keysOnly) };
 }

@@ -18,11 +18,9 @@ export interface EntryShare {
 const entriesOfNodes = new WeakMap<EtcdNode, Map<string, SharedEntry>>();
 
 export function shareQueueEntry(node: EtcdNode, key: Uint8Array): EntryShare {
-  const queueEntries = entriesOfNodes.get(node) ?? new Map<string, SharedEntry>();
-  entriesOfNodes.set(node, queueEntries);
+  const queueEntries = entriesOfNodes.getOrInsert(node, new Map());
   const name = bytesToByteString(key);
-  const queueEntry = queueEntries.get(name) ?? { calls: 0, latest: undefined };
-  queueEntries.set(name, queueEntry);
+  const queueEntry = queueEntries.getOrInsert(name, { calls: 0, latest: undefined });
   queueEntry.calls += 1;
   return {
     took(taken) {

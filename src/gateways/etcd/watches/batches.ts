@@ -50,10 +50,7 @@ export function eventOptionsOf(
     fragments: request.fragment,
   };
   const key = Object.values(eventOptions).join();
-  const known = optionsCache.get(format) ?? new Map<string, EventOptions>();
-  optionsCache.set(format, known);
-  if (!known.has(key)) known.set(key, { ...eventOptions, format });
-  return known.get(key)!;
+  return optionsCache.getOrInsert(format, new Map()).getOrInsert(key, { ...eventOptions, format });
 }
 
 /**

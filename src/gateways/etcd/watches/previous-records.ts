@@ -26,9 +26,7 @@ export async function completed(
 ): Promise<readonly KeyEvent[]> {
   const byRevision = new Map<Revision, ByteString[]>();
   for (const { record } of events.filter(lacksPrevious)) {
-    const keys = byRevision.get(record.modRevision) ?? [];
-    byRevision.set(record.modRevision, keys);
-    keys.push(record.key);
+    byRevision.getOrInsert(record.modRevision, []).push(record.key);
   }
   const found = new Map<Revision, ReadonlyMap<ByteString, KeyRecord>>();
   for (const [revision, keys] of byRevision) {

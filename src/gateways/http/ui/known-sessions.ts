@@ -18,12 +18,11 @@ export class KnownSessions {
 
   async find(id: number): Promise<SessionDetails | undefined> {
     if (!this.#isAllowed) return undefined;
-    let asked = this.#asked.get(id);
-    asked ??= this.#registry
-      .sessions({ ...readAt(this.#pointInTime), after: id - 1, limit: 1 })
-      .then(([session]) => (session?.id === id ? session : undefined));
-    this.#asked.set(id, asked);
-    return await asked;
+    return await this.#asked.getOrInsertComputed(id, async () => {
+      const page = { ...readAt(this.#pointInTime), after: id - 1, limit: 1 };
+      const [session] = await this.#registry.sessions(page);
+      return session?.id === id ? session : undefined;
+    });
   }
 }
 

@@ -41,8 +41,7 @@ export function sample(runs: readonly RunCrashes[], limit: number): Crash[][] {
   for (const [number, { crashes, isRequired }] of runs.entries()) {
     for (const crash of crashes) {
       const key = `${number} ${keyOf(crash.image)}`;
-      const group = groups.get(key) ?? { rank: Infinity, crashes: [] };
-      groups.set(key, group);
+      const group = groups.getOrInsert(key, { rank: Infinity, crashes: [] });
       group.crashes.push(crash);
       const [coarse = 0, fine = 0] = kindsOf(crash).map((kind) => {
         counts.set(kind, (counts.get(kind) ?? 0) + 1);
