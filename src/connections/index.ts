@@ -1,6 +1,6 @@
 /** Counts the connections that a node accepts, and bounds their time, memory and work. */
 export { descriptorLimit } from './descriptors.ts';
-export type { Activity, DisconnectCause, Protocol, ProtocolHandler } from './handler.ts';
+export type { Activity, DisconnectCause, ProtocolHandler } from './handler.ts';
 export type { ConnectionLimits } from './limits.ts';
 export { GROUP_SIZE } from './paced-requests.ts';
 export { SMALL_MESSAGE_BYTES, type PacedWork } from './paced-work.ts';

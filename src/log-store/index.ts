@@ -35,9 +35,8 @@ export {
   encodeRecords,
   joinRecords,
   RECORD_OVERHEAD_BYTES,
-  RecordReader,
 } from './entry-codec.ts';
-export { decodeHead, decodeSnapshotMeta, encodeSnapshotMeta } from './record-codec.ts';
+export { decodeHead } from './record-codec.ts';
 export type { StoredSnapshot } from './record-codec.ts';
 export { isSystemFile } from './data-directory.ts';
 export {

@@ -120,10 +120,6 @@ export function encodeSnapshotMeta(meta: SnapshotMeta): Uint8Array {
   return seal('snapshotMeta', (writer) => writeSnapshotMeta(writer, meta), new Uint8Array(512));
 }
 
-export function decodeSnapshotMeta(bytes: Uint8Array): SnapshotMeta {
-  return unseal('snapshotMeta', bytes, readSnapshotMeta);
-}
-
 /** A snapshot in a store: `id` identifies its chunks, `size` is in bytes. */
 export interface StoredSnapshot {
   readonly id: number;

@@ -102,7 +102,6 @@ export class Engine {
   readonly capacity: StateCapacity;
   readonly changes: MemberChanges;
   readonly transfers: Transfers;
-  readonly memberUpdater: MemberUpdater;
   readonly missingMembers: MissingMembers;
   readonly ownMembership: OwnMembership;
   readonly autopilot: Autopilot | undefined;
@@ -168,7 +167,7 @@ export class Engine {
     this.transfers = this.#part(new Transfers(raft, unavailable));
     const self = { id: options.id, address: options.address, storeId: context.storeId };
     this.ownMembership = new OwnMembership(raft, options.id, context.storeId);
-    this.memberUpdater = this.#part(new MemberUpdater(runtime, raft, peers, self, stamp));
+    this.#part(new MemberUpdater(runtime, raft, peers, self, stamp));
     this.missingMembers = this.#part(new MissingMembers(runtime, raft, peers, options.address));
     this.lease = new WatchedLease(runtime, raft);
     this.leaderSide = this.#part(this.#createLeaderSide(stamp));

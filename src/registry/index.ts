@@ -22,13 +22,12 @@ export {
 } from './authorization/permissions.ts';
 export { READ_ALL, readKey, readRange } from './authorization/raw-key-permissions.ts';
 export { commandsInBatch, opensSession } from './schema/codec/command.ts';
-export type { LargeRevision, RegistryContext, RegistryCounts } from './node-contract.ts';
+export type { LargeRevision, RegistryCounts } from './node-contract.ts';
 export type { EventFeed } from './event-feed.ts';
 export type { RegistryView } from './registry-view.ts';
 export { shedding } from './shedding.ts';
 export { RegistryStateMachine } from './state-machine.ts';
 export type { Steps } from './steps.ts';
-export { type EventsSince } from './store/history.ts';
 export type { LeaderDates } from './store/leader-dates.ts';
 export { valueBytes } from './store/key-version.ts';
 export { GUEST, NODE, ROOT, type Rights } from './store/rights.ts';

@@ -9,7 +9,7 @@ export {
   publishGuarded,
   unawaited,
 } from './callbacks.ts';
-export { type ClockSources, MachineClock, machineClock } from './machine-clock.ts';
+export { MachineClock, machineClock } from './machine-clock.ts';
 export { elapsedMs, readClocks, type ClockReading } from './clock-reading.ts';
 export { liveHeap, processMemory, usedHeapBytes, type ProcessMemory } from './process-memory.ts';
 export { recoveryNote } from './recovery-note.ts';

@@ -6,14 +6,13 @@ export type { TransportEnvironment } from './environment.ts';
 export type * from './offer.ts';
 export { OfferClient } from './tcp/offer-streams.ts';
 export { ReplicaPort } from './tcp/replica-port.ts';
-export { DEFAULT_TCP_LIMITS, tcpLimitsOf } from './tcp/options.ts';
+export { tcpLimitsOf } from './tcp/options.ts';
 export { provenTls, renewable, RenewableTls, type CertificateTexts } from './tcp/renewable-tls.ts';
 export type {
   ClientCertificates,
   ClientConnection,
   HttpHandler,
   PeerCertificates,
-  TcpLimits,
   TcpTransportOptions,
   TlsOptions,
 } from './tcp/options.ts';

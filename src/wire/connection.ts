@@ -21,8 +21,6 @@ import { tooOld } from './old-releases.ts';
 export type SetTimer = (delayMs: number, callback: () => void) => () => void;
 
 export interface HelloOptions {
-  /** The size limit of the other side's hello frame; `MAX_HELLO_BYTES` by default. */
-  readonly maxHelloBytes?: number;
   /**
    * Called instead of `done` when the other side speaks HTTP. The socket is paused, and the bytes
    * read so far are put back into it. Without this callback, an HTTP connection fails.
@@ -146,7 +144,7 @@ export function readHello(
   options: HelloOptions,
   done: (result: AcceptResult) => void,
 ): void {
-  const reader = new HelloReader('hello', options.maxHelloBytes);
+  const reader = new HelloReader('hello');
   readOpening(socket, reader, options, (result) => {
     if (result.type === 'opening') {
       const { streamKind, version, frame, decoder } = result.opening;
@@ -193,7 +191,7 @@ export function offerHello(
   options: HandshakeOptions,
   done: (result: HelloResult) => void,
 ): void {
-  const reader = new HelloReader('helloReply', options.maxHelloBytes);
+  const reader = new HelloReader('helloReply');
   readOpening(socket, reader, options, (result) => {
     const response = result.type === 'opening' ? readResponse(result.opening) : result;
     if (response.type !== 'accepted') socket.on('error', () => undefined).destroy();

@@ -127,15 +127,13 @@ export interface Opening {
 /** Reads the other side's hello, which may arrive in several chunks. */
 export class HelloReader {
   readonly #wantedKind: number;
-  readonly #maxBytes: number;
   readonly #opening = new Uint8Array(OPENING_BYTES);
   #filled = 0;
   #decoder: FrameDecoder | undefined = undefined;
 
   /** @param expecting the frame that must come first */
-  constructor(expecting: 'hello' | 'helloReply', maxBytes: number = MAX_HELLO_BYTES) {
+  constructor(expecting: 'hello' | 'helloReply') {
     this.#wantedKind = FrameKind[expecting];
-    this.#maxBytes = maxBytes;
   }
 
   /** How many bytes of the eight-byte prefix have arrived; 0 if the connection has sent nothing. */
@@ -156,7 +154,7 @@ export class HelloReader {
     this.#checkMagic();
     if (this.#filled < OPENING_BYTES) return undefined;
     const { streamKind, version } = this.#readFixedPart();
-    this.#decoder ??= new FrameDecoder({ maxFrameBytes: this.#maxBytes });
+    this.#decoder ??= new FrameDecoder({ maxFrameBytes: MAX_HELLO_BYTES });
     if (chunk.length > wanted) this.#decoder.push(chunk.subarray(wanted));
     const frame = this.#decoder.next();
     if (frame === undefined) return undefined;

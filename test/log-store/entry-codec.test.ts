@@ -5,10 +5,8 @@ import { MalformedBytesError } from '../../src/base/index.ts';
 import {
   decodeRecord,
   decodeRecords,
-  decodeSnapshotMeta,
   encodeRecord,
   encodeRecords,
-  encodeSnapshotMeta,
   joinRecords,
   recordLength,
   recordRuns,
@@ -129,14 +127,12 @@ test('[L12] [LOG-17] a flipped bit in any other record is detected', () => {
   const head = { first: 3, last: 400, hasMetadata: true, hasSnapshot: false };
   assertEveryFlipRejected(encodeMetadata(metadata), decodeMetadata);
   assertEveryFlipRejected(encodeIdentity('an identity'), decodeIdentity);
-  assertEveryFlipRejected(encodeSnapshotMeta(meta), decodeSnapshotMeta);
   assertEveryFlipRejected(encodeStoredSnapshot(stored), decodeStoredSnapshot);
   assertEveryFlipRejected(encodeHead(head), decodeHead);
   const chunk = encodeChunk(3, 1, bytesOf('some data'));
   assertEveryFlipRejected(chunk, (bytes) => decodeChunk(3, 1, bytes));
   assert.deepEqual(decodeMetadata(encodeMetadata(metadata)), metadata);
   assert.deepEqual(decodeStoredSnapshot(encodeStoredSnapshot(stored)), stored);
-  assert.deepEqual(decodeSnapshotMeta(encodeSnapshotMeta(meta)), meta);
   assert.deepEqual(decodeHead(encodeHead(head)), head);
 });
 

@@ -7,12 +7,7 @@ export * from './codec/index.ts';
 export { ANY_TOKEN } from './codec/fence.ts';
 export type * from './basics.ts';
 export { COMMON_NAME_PREFIX, GUEST, NODE, ROOT } from './built-in-rights.ts';
-export {
-  decodeSessionMetadata,
-  encodeSessionMetadata,
-  type ClientInfo,
-  type SessionMetadata,
-} from './client-info.ts';
+export { decodeSessionMetadata, encodeSessionMetadata, type ClientInfo } from './client-info.ts';
 export * from './clock-steps.ts';
 export {
   CLUSTER_LIMIT_TABLE,
@@ -72,11 +67,8 @@ export type * from './table-types.ts';
 export {
   compareTrees,
   TreeNotComparable,
-  type ResponsePair,
-  type DifferenceHandler,
   type KeyDifference,
   type TreeDifference,
-  type TreeSide,
 } from './tree-compare.ts';
 export * from './tree-types.ts';
 export type * from './types.ts';

@@ -6,7 +6,6 @@ export type { Client, SharedByClients } from './client.ts';
 export type { EtcdEnvironment } from './environment.ts';
 export {
   type ClientConnection,
-  type EtcdLogins,
   type EtcdNode,
   type RangeReader,
   type AdmittedConnection,
