@@ -137,3 +137,8 @@ export const REPLACE_STORE: string =
 export function bugError(what: string, options?: HoldfastErrorOptions): HoldfastError {
   return new HoldfastError('internal', `${what}; ${REPORT_BUG}`, options);
 }
+
+/** Returns the error for an invalid argument or option. */
+export function invalid(message: string): HoldfastError {
+  return new HoldfastError('invalid-argument', message);
+}

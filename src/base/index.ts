@@ -58,6 +58,7 @@ export * from './stop-plan.ts';
 export { Turns } from './turns.ts';
 export * from './unicode.ts';
 export * from './units.ts';
+export { unlessThrows } from './unless-throws.ts';
 export * from './unreachable.ts';
 export * from './wrong-program.ts';
 export { SharedCall } from './shared-call.ts';

@@ -1,6 +1,6 @@
 /** Prints results as plain text, as JSON or as a table. */
 import { once } from 'node:events';
-import { oneLine, printable, printableJson } from '../base/index.ts';
+import { oneLine, printable, printableJson, unlessThrows } from '../base/index.ts';
 import type { RegistryRecord } from '../client/index.ts';
 import { usageError } from './exit.ts';
 
@@ -116,11 +116,7 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** The value as text, or undefined when it is not UTF-8. */
 export function valueText(value: Uint8Array): string | undefined {
-  try {
-    return utf8.decode(value);
-  } catch {
-    return undefined;
-  }
+  return unlessThrows(() => utf8.decode(value));
 }
 
 /** Returns the value as text, or `<N bytes>` if it is not UTF-8. */

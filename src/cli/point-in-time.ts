@@ -1,5 +1,5 @@
 /** The option `--at` of commands that show the state at an earlier point in time. */
-import { HoldfastError } from '../base/index.ts';
+import { HoldfastError, unlessThrows } from '../base/index.ts';
 import { parseDuration } from '../client/values/arguments.ts';
 import type { Registry, Timeline } from '../client/index.ts';
 import { rejected, usageError } from './exit.ts';
@@ -56,11 +56,7 @@ function timeIn(text: string, now: Date): Date | undefined {
     const date = new Date(text);
     return Number.isNaN(date.getTime()) ? undefined : date;
   }
-  try {
-    return new Date(now.getTime() - parseDuration(text));
-  } catch {
-    return undefined;
-  }
+  return unlessThrows(() => new Date(now.getTime() - parseDuration(text)));
 }
 
 const two = (number: number): string => String(number).padStart(2, '0');

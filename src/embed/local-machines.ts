@@ -1,7 +1,7 @@
 /** Gives access to users' state machines in a node, for calls that only its process can serve. */
 import { once } from 'node:events';
 import type { MessagePort } from 'node:worker_threads';
-import { HoldfastError, STOP_STEP_MS, type LogFields } from '../base/index.ts';
+import { invalid, STOP_STEP_MS, type LogFields } from '../base/index.ts';
 import type { NamedMachine, RawMachine } from '../client/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 import { MAX_TIMER_MS, type TimerSource } from '../system/index.ts';
@@ -103,10 +103,7 @@ export class LocalMachines {
   /** Converts the definition for a client, adding the calls that only this node can serve. */
   withLocal<Calls>({ name, callsOn }: LocalDefinition<Calls>): NamedMachine<Calls> {
     if (typeof callsOn !== 'function') {
-      throw new HoldfastError(
-        'invalid-argument',
-        '`machine` takes what defineStateMachine returned',
-      );
+      throw invalid('`machine` takes what defineStateMachine returned');
     }
     const local = () => this.#machines.getOrInsertComputed(name ?? '', (key) => this.#create(key));
     return { name, callsOver: (machine) => callsOn(machine, local()) };

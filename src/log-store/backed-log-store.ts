@@ -1,5 +1,5 @@
 /** A `LogStore` over any `LogBackend`, with all logic that is independent of the storage. */
-import { HoldfastError, messageOf } from '../base/index.ts';
+import { HoldfastError, invalid, messageOf } from '../base/index.ts';
 import type { Entry, LogIndex, Metadata, SnapshotMeta, Term } from '../raft/index.ts';
 import { resultOf, runAwaiting, type Awaiting } from './awaiting.ts';
 import type { LogBackend, StoredState } from './backend.ts';
@@ -12,7 +12,7 @@ import type {
   WriteBatch,
 } from './contract.ts';
 import { BACKENDS, READ_ONLY_OPENERS } from './driver-access.ts';
-import { closedStore, invalidArgument, readOnlyStore, writeFailure } from './errors.ts';
+import { closedStore, readOnlyStore, writeFailure } from './errors.ts';
 import { conflictWithSnapshot, LogSummary } from './log-summary.ts';
 import { PendingCalls } from './pending-calls.ts';
 import type { StoredSnapshot } from './record-codec.ts';
@@ -99,7 +99,7 @@ export class BackedLogStore implements LogStore {
     const open = READ_ONLY_OPENERS.get(this.#backend);
     if (open !== undefined) return open(visit);
     const rule = `the ${this.kind} store cannot be opened read-only, since its driver may write`;
-    throw invalidArgument(`${rule}: open a copy of its data without readOnly, and call dump()`);
+    throw invalid(`${rule}: open a copy of its data without readOnly, and call dump()`);
   }
 
   async #recover(stored: StoredState, found: LogSummary, readOnly: boolean): Promise<RecoveredLog> {
@@ -229,9 +229,7 @@ export class BackedLogStore implements LogStore {
   slice(from: LogIndex, through: LogIndex, maxBytes: number): Promise<readonly Entry[]> {
     return this.#reading(({ log }) => {
       if (!(from >= 1 && from <= through && through <= log.last)) {
-        throw invalidArgument(
-          `cannot read entries ${from} to ${through}: the log ends at ${log.last}`,
-        );
+        throw invalid(`cannot read entries ${from} to ${through}: the log ends at ${log.last}`);
       }
       if (from < log.first) {
         const message = `entry ${from} was compacted: the log begins at ${log.first}`;

@@ -1,5 +1,5 @@
 /** A log made of blocks, over any `BlockMedium`: encodes, verifies and splits the blocks. */
-import { isPromise } from '../base/index.ts';
+import { isPromise, unlessThrows } from '../base/index.ts';
 import type { Entry, Metadata } from '../raft/index.ts';
 import { AcknowledgedMark, readAcknowledged, type Acknowledged } from './acknowledged-mark.ts';
 import type { AwaitedMedium, MediumReader } from './awaited-medium.ts';
@@ -237,11 +237,7 @@ export class BlockBackend implements LogBackend {
    */
   #openMark(storeId: string): AcknowledgedMark | undefined {
     const path = this.#medium.markPath;
-    try {
-      return path === undefined ? undefined : new AcknowledgedMark(path, storeId);
-    } catch {
-      return undefined;
-    }
+    return path === undefined ? undefined : unlessThrows(() => new AcknowledgedMark(path, storeId));
   }
 
   #held(last: number): Acknowledged {

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { HoldfastError, lacksDirectorySync, messageOf } from '../base/index.ts';
+import { HoldfastError, lacksDirectorySync, messageOf, unlessThrows } from '../base/index.ts';
 import { renameSync } from '../system/rename.ts';
 import { isFull } from './errors.ts';
 
@@ -29,11 +29,7 @@ export function dataDirectoryError(path: string, error: unknown): HoldfastError 
 
 /** Lists a folder. One that is missing or unreadable counts as empty. */
 export function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
+  return unlessThrows(() => readdirSync(folder)) ?? [];
 }
 
 /** Syncs a directory, which makes the names in it durable. */

@@ -1,6 +1,6 @@
 /** `dumpLog`: reads the store of a stopped node. */
+import { invalid } from '../base/index.ts';
 import type { LogDump, LogStore } from './contract.ts';
-import { invalidArgument } from './errors.ts';
 
 /**
  * Reads the id, the term and vote, the snapshot's metadata and all entries of a closed store, as a
@@ -15,7 +15,7 @@ import { invalidArgument } from './errors.ts';
  */
 export async function dumpLog(store: LogStore): Promise<LogDump> {
   if (typeof Object(store).dump !== 'function') {
-    throw invalidArgument('dumpLog takes a log store, such as new FileLogStore({ path })');
+    throw invalid('dumpLog takes a log store, such as new FileLogStore({ path })');
   }
   await store.open({ newStoreId: 'read-only', readOnly: true });
   try {

@@ -1,5 +1,5 @@
 /** The errors that all stores have in common. */
-import { HoldfastError, throwIfNewer, messageOf, REPLACE_STORE } from '../base/index.ts';
+import { HoldfastError, invalid, throwIfNewer, messageOf, REPLACE_STORE } from '../base/index.ts';
 import type { LogIndex } from '../raft/index.ts';
 import type { CorruptionDetails } from './contract.ts';
 
@@ -100,10 +100,6 @@ export function readingRecord<T>(
   }
 }
 
-export function invalidArgument(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
-}
-
 /** The error of a read-only `open` that finds no store. `place` is a path, or describes one. */
 export function noStoreError(place: string): HoldfastError {
   const text = `there is no log store in ${place}: give the location that its node has used`;
@@ -115,5 +111,5 @@ export function closedStore(): HoldfastError {
 }
 
 export function readOnlyStore(): HoldfastError {
-  return invalidArgument('the log store is open read-only: to write, open it without readOnly');
+  return invalid('the log store is open read-only: to write, open it without readOnly');
 }

@@ -2,12 +2,12 @@
  * The snapshots of an open store: written in chunks, made current atomically, and kept while they
  * are read.
  */
-import { ByteWriter, HoldfastError, messageOf } from '../base/index.ts';
+import { ByteWriter, HoldfastError, invalid, messageOf } from '../base/index.ts';
 import type { SnapshotMeta } from '../raft/index.ts';
 import { resultOf, runAwaiting, type Awaiting } from './awaiting.ts';
 import type { LogBackend } from './backend.ts';
 import type { SnapshotReader } from './contract.ts';
-import { closedStore, invalidArgument, recordFailure } from './errors.ts';
+import { closedStore, recordFailure } from './errors.ts';
 import { PendingCalls } from './pending-calls.ts';
 import { CHUNK_BYTES, type StoredSnapshot } from './record-codec.ts';
 
@@ -67,7 +67,7 @@ export class SnapshotCatalog {
     if (!this.#open) throw closedStore();
     const current = this.#current?.meta;
     if (current !== undefined && meta.index < current.index) {
-      throw invalidArgument(
+      throw invalid(
         `cannot save snapshot ${meta.index}: it is older than the current one, ${current.index}`,
       );
     }
@@ -179,7 +179,7 @@ export class SnapshotCatalog {
 
   *#read(snapshot: StoredSnapshot, offset: number, length: number): Awaiting<Uint8Array> {
     if (!Number.isSafeInteger(offset) || offset < 0 || !(length >= 0)) {
-      throw invalidArgument(
+      throw invalid(
         `cannot read ${length} bytes at ${offset} of a snapshot: give whole numbers, 0 or above`,
       );
     }

@@ -1,7 +1,7 @@
 /** Checks whether a batch fits the log. */
+import { invalid } from '../base/index.ts';
 import type { LogChange } from './backend.ts';
 import type { WriteBatch } from './contract.ts';
-import { invalidArgument } from './errors.ts';
 import type { Entry } from '../raft/index.ts';
 
 const NO_ENTRIES: readonly Entry[] = [];
@@ -40,14 +40,14 @@ export interface CheckedWrite {
 
 function checkIndex(name: string, index: number): void {
   if (!Number.isSafeInteger(index))
-    throw invalidArgument(`${name} ${index} is not a valid log index: give a whole number`);
+    throw invalid(`${name} ${index} is not a valid log index: give a whole number`);
 }
 
 function checkEntries(log: LogPosition, entries: readonly Entry[]): void {
   let expected = log.last + 1;
   for (const entry of entries) {
     if (entry.index !== expected) {
-      throw invalidArgument(
+      throw invalid(
         `cannot append to the log: got entry ${entry.index}, expected ${expected}: ` +
           'log indexes must be consecutive',
       );
@@ -80,7 +80,7 @@ export function checkWrite(log: LogPosition, batch: WriteBatch): CheckedWrite | 
   if (batch.compactThrough !== undefined) {
     checkIndex('compactThrough', batch.compactThrough);
     if (batch.compactThrough > log.snapshotIndex) {
-      throw invalidArgument(
+      throw invalid(
         `cannot compact the log through ${batch.compactThrough}: snapshots cover it only ` +
           `through ${log.snapshotIndex}. Save a newer snapshot first`,
       );
@@ -110,11 +110,11 @@ export function checkDeleteRange(log: LogPosition, from: number, through: number
   checkIndex('from', from);
   checkIndex('through', through);
   if (through < from)
-    throw invalidArgument(`deleteRange: range ${from} to ${through} ends before it begins`);
+    throw invalid(`deleteRange: range ${from} to ${through} ends before it begins`);
   const compacts = from <= log.first && through <= log.snapshotIndex;
   if (compacts) return { compactThrough: through as NonNullable<WriteBatch['compactThrough']> };
   if (through >= log.last) return { truncateFrom: from as NonNullable<WriteBatch['truncateFrom']> };
-  throw invalidArgument(
+  throw invalid(
     `deleteRange: range ${from} to ${through} of log ${log.first} to ${log.last} is neither ` +
       `a suffix nor a prefix that the snapshot at ${log.snapshotIndex} covers`,
   );

@@ -2,7 +2,7 @@
  * The calls that a node's own process makes to a state machine that runs alongside the registry.
  */
 import type { MessagePort } from 'node:worker_threads';
-import { HoldfastError } from '../base/index.ts';
+import { invalid } from '../base/index.ts';
 import type { RawMachine } from '../client/index.ts';
 import type { EffectLimits, LocalMachine } from '../embed/index.ts';
 import type { ListedEffect } from './effects/effect.ts';
@@ -99,9 +99,6 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
     if (hosted instanceof DefinedHostedMachine && hosted.options === this.#definition)
       return hosted;
     const remedy = 'give `Holdfast.start` the same definition in `machines`';
-    throw new HoldfastError(
-      'invalid-argument',
-      `the node runs a different state machine: ${remedy}`,
-    );
+    throw invalid(`the node runs a different state machine: ${remedy}`);
   }
 }

@@ -1,4 +1,4 @@
-import { HoldfastError } from '../base/index.ts';
+import { HoldfastError, invalid } from '../base/index.ts';
 import type {
   LeadershipOptions,
   LeadingNode,
@@ -98,7 +98,7 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     const host = this.#host;
     if (host.leaderships === undefined) {
       const text = 'effects need a node from Holdfast.start: pass that node itself to `use`';
-      throw new HoldfastError('invalid-argument', text);
+      throw invalid(text);
     }
     const hosted = this.#hosted();
     const { terms } = (host as Partial<LeadingNode>).leading ?? {};
@@ -116,10 +116,7 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     if (machine instanceof DefinedMachine && machine.hosted.options === this.#definition) {
       return machine.hosted as DefinedHostedMachine<S, I, C, R, Q, A, E, V>;
     }
-    throw new HoldfastError(
-      'invalid-argument',
-      'the node runs a different state machine: start it with this definition',
-    );
+    throw invalid('the node runs a different state machine: start it with this definition');
   }
 
   async #ask<T>(kind: number, request: unknown, options?: QueryOptions): Promise<T> {

@@ -4,7 +4,7 @@
  * stop along with the test's clock.
  */
 import timers from 'node:timers';
-import { HoldfastError } from '../base/index.ts';
+import { invalid } from '../base/index.ts';
 
 export const setTimeout: typeof timers.setTimeout = timers.setTimeout;
 export const clearTimeout: typeof timers.clearTimeout = timers.clearTimeout;
@@ -32,8 +32,5 @@ const MARKS = ['clock', '_isMockFunction'];
 export function checkRealTimers(): void {
   if (!MARKS.some((mark) => mark in setTimeout || mark in setImmediate)) return;
   const why = 'a test framework had replaced the timers before holdfast was imported';
-  throw new HoldfastError(
-    'invalid-argument',
-    `${why}: import holdfast first, then fake the timers`,
-  );
+  throw invalid(`${why}: import holdfast first, then fake the timers`);
 }

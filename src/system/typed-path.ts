@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { HoldfastError, printable } from '../base/index.ts';
+import { invalid, printable, type HoldfastError } from '../base/index.ts';
 
 /** A path that was probably not meant literally. */
 interface SuspectPath {
@@ -128,8 +128,4 @@ function ambiguous(subject: string, path: string, meant: string): HoldfastError 
   const cause = `and may mean '${printable(meant)}', but '${literal}' exists under that very name`;
   const remedy = `write the plain path, after renaming '${literal}' if you mean that`;
   return invalid(`${subject}, ${cause}: ${remedy}`);
-}
-
-function invalid(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
 }

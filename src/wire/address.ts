@@ -1,4 +1,4 @@
-import { HoldfastError, oneLine } from '../base/index.ts';
+import { invalid, oneLine, unlessThrows } from '../base/index.ts';
 
 /** A host and a port. */
 export interface HostAndPort {
@@ -23,21 +23,14 @@ export function parseAddress(address: string): HostAndPort {
   const host = match?.[1] ?? match?.[2];
   const port = Number(match?.[3]);
   if (host === undefined || port > 65_535) {
-    throw new HoldfastError(
-      'invalid-argument',
-      `address '${oneLine(address, MAX_SHOWN_CHARS)}' is not host:port`,
-    );
+    throw invalid(`address '${oneLine(address, MAX_SHOWN_CHARS)}' is not host:port`);
   }
   return { host, port };
 }
 
 /** Returns the host of `host:port`, or undefined for a malformed address. */
 export function hostOf(address: string): string | undefined {
-  try {
-    return parseAddress(address).host;
-  } catch {
-    return undefined;
-  }
+  return unlessThrows(() => parseAddress(address).host);
 }
 
 /**

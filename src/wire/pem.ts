@@ -6,7 +6,7 @@
  * the same line is rejected, so no guess decides which CAs a node trusts.
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
-import { HoldfastError } from '../base/index.ts';
+import { invalid, type HoldfastError } from '../base/index.ts';
 
 /** Keys and certificates as a user gives them. */
 export interface TlsInput {
@@ -224,8 +224,4 @@ function lacks(name: keyof TlsInput, input: string | Uint8Array): HoldfastError 
   const isFileName = typeof input === 'string' && /^.+\.(pem|crt|cer|key)$/i.test(input);
   const remedy = isFileName ? ': pass the contents of the file (readFileSync), not its name' : '';
   return invalid(`tls.${name} ${defect}${labels && `, only ${labels}`}${remedy}`);
-}
-
-function invalid(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
 }

@@ -1,7 +1,7 @@
 /** Reads the option `secret`. No error here quotes a secret, or text that might be one. */
 import { hkdfSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { HoldfastError } from '../base/index.ts';
+import { invalid } from '../base/index.ts';
 import { markedEncoding } from '../system/byte-order-mark.ts';
 import {
   certificatesOf,
@@ -99,8 +99,4 @@ export function secretInFile(path: string, place: string): string {
   const text = new TextDecoder(markedEncoding(bytes)).decode(bytes).trim();
   if (text === '') throw invalid(`${place}: that file has no secret: ${MAKE_SECRET}`);
   return text;
-}
-
-function invalid(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
 }

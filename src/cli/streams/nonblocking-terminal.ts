@@ -4,6 +4,7 @@
  */
 import { constants, openSync, writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
+import { unlessThrows } from '../../base/index.ts';
 
 const TRY_AGAIN_MS = 100;
 
@@ -27,11 +28,7 @@ export function nonblockingTerminal(
  */
 function opened(path: string): number | undefined {
   const { O_NOCTTY, O_NONBLOCK, O_WRONLY } = constants;
-  try {
-    return openSync(path, O_WRONLY | O_NONBLOCK | O_NOCTTY);
-  } catch {
-    return undefined;
-  }
+  return unlessThrows(() => openSync(path, O_WRONLY | O_NONBLOCK | O_NOCTTY));
 }
 
 function writerTo(terminal: number): Writable {

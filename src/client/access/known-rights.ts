@@ -1,4 +1,4 @@
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, invalid } from '../../base/index.ts';
 import {
   findNamed,
   GUEST,
@@ -117,8 +117,7 @@ export class KnownRights {
     const same = findNamed(records, textOf(name));
     if (same === undefined || same.name === name) return;
     const rule = `there is a ${what} ${JSON.stringify(textOf(same.name))} already`;
-    throw new HoldfastError(
-      'invalid-argument',
+    throw invalid(
       `${rule}, in another Unicode form of the name: use that one, or choose another name`,
     );
   }

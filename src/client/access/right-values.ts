@@ -1,5 +1,5 @@
 /** Converts rights between the API's keys and prefixes and the registry's byte ranges. */
-import { HoldfastError, prefixEnd } from '../../base/index.ts';
+import { invalid, prefixEnd } from '../../base/index.ts';
 import { grantedQueues, storedQueues } from '../../registry/schema/index.ts';
 import type {
   ByteString,
@@ -119,8 +119,4 @@ function namesIn(
   if (end === `${start}\0`) return { key: textOf(start) };
   if (end === prefixEnd(start)) return { prefix: textOf(start) };
   return { start: textOf(start), ...(end === undefined ? {} : { end: textOf(end) }) };
-}
-
-function invalid(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
 }

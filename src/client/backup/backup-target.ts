@@ -2,7 +2,7 @@
 import type { Stats } from 'node:fs';
 import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { HoldfastError } from '../../base/index.ts';
+import { invalid } from '../../base/index.ts';
 
 export interface BackupTarget {
   /** The path to write to, with symbolic links resolved. */
@@ -28,7 +28,7 @@ export async function backupTarget(file: string): Promise<BackupTarget> {
   if (isStream(found)) return { path: file, kind: 'stream', exists: true };
   if (!found.isFile()) {
     const what = found.isDirectory() ? 'a folder' : 'a disk';
-    throw new HoldfastError('invalid-argument', `'${file}' is ${what}: give the name of a file`);
+    throw invalid(`'${file}' is ${what}: give the name of a file`);
   }
   const isLink = (await lstat(file)).isSymbolicLink();
   return { path: isLink ? await realpath(file) : file, kind: 'file', exists: true };
@@ -45,8 +45,5 @@ async function resolveDanglingLink(file: string): Promise<string> {
     if (next === undefined) return path;
     path = resolve(dirname(path), next);
   }
-  throw new HoldfastError(
-    'invalid-argument',
-    `'${file}' is a link that leads to itself: choose another name`,
-  );
+  throw invalid(`'${file}' is a link that leads to itself: choose another name`);
 }

@@ -1,4 +1,4 @@
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, invalid } from '../../base/index.ts';
 import {
   dateOf,
   timeAt,
@@ -54,10 +54,7 @@ class ClientTimeline implements Timeline {
   async revisionAt(date: Date | number): Promise<number> {
     const ms = Number(date);
     if (!Number.isFinite(ms)) {
-      throw new HoldfastError(
-        'invalid-argument',
-        `date is ${show(date)}: pass a valid Date object`,
-      );
+      throw invalid(`date is ${show(date)}: pass a valid Date object`);
     }
     if (ms < this.oldest.date.getTime()) throw tooEarly(this.oldest);
     const time = Math.max(0, Math.floor(timeAt(this.#clock, ms)));

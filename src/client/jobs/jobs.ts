@@ -1,5 +1,11 @@
 /** Implements `Jobs`: the calls of producers and operators. Handlers go to a `JobWorker`. */
-import { checkKnownOptions, HoldfastError, optionNames, supports } from '../../base/index.ts';
+import {
+  checkKnownOptions,
+  HoldfastError,
+  invalid,
+  optionNames,
+  supports,
+} from '../../base/index.ts';
 import { isStandardSchema, SCHEMA_LIBRARIES } from '../../base/standard-schema.ts';
 import { JOB_LIMITS, JOB_REQUESTS, type JobCommand } from '../../registry/schema/index.ts';
 import type { JobQuery, StoredJob } from '../../registry/schema/index.ts';
@@ -15,7 +21,7 @@ import { knownOptions } from '../values/option-names.ts';
 import { foundJob, withStoredText } from './data.ts';
 import { decodeResult, encodeRequest, explainLevel, tooEarly, type JobsHost } from './host.ts';
 import { addCommand, checkFunction, checkName, checkText, cronSettings } from './options.ts';
-import { durationOrZero, invalid, workSettings, type WorkSettings } from './options.ts';
+import { durationOrZero, workSettings, type WorkSettings } from './options.ts';
 import { traceAdd } from './tracing.ts';
 import { JobWorker } from './worker.ts';
 

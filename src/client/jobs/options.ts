@@ -1,5 +1,5 @@
 /** Validates the arguments of jobs at the caller, and fills in the defaults. */
-import { backoffMs, checkKnownOptions, HoldfastError, optionNames } from '../../base/index.ts';
+import { backoffMs, checkKnownOptions, invalid, optionNames } from '../../base/index.ts';
 import { oneLine } from '../../base/index.ts';
 import { JOB_LIMITS, QUEUE_NAME } from '../../registry/schema/index.ts';
 import type {
@@ -52,10 +52,6 @@ const KEEP_NAMES = optionNames<KeepOptions>({ done: true, dead: true });
 const OF_KEYS = { key: true, replace: true, cron: true, timeZone: true } as const;
 const JOB_NAMES = optionNames<JobOptions>({ ...OF_KEYS, delay: true, at: true, traceparent: true });
 const RETRY = { firstMs: 1_000, maxMs: 3_600_000 };
-
-export function invalid(text: string): HoldfastError {
-  return new HoldfastError('invalid-argument', text);
-}
 
 export function checkName(name: unknown): string {
   if (typeof name === 'string' && QUEUE_NAME.test(name)) return name;

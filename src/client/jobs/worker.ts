@@ -2,14 +2,14 @@
  * Runs the jobs of one client. It sends one command at a time, which reports the runs that have
  * ended and claims new ones. Its runs belong to its session, and are aborted when that may be lost.
  */
-import { backoffMs, HoldfastError, messageOf, STOP_STEP_MS } from '../../base/index.ts';
+import { backoffMs, HoldfastError, invalid, messageOf, STOP_STEP_MS } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import type { JobClaims, SyncJobsCommand } from '../../registry/schema/index.ts';
 import { RepeatedWarnings } from '../time/repeated-warnings.ts';
 import { pause, settledWithin, sharedController } from '../time/waiting.ts';
 import { decodeResult, encodeRequest, explainLevel } from './host.ts';
 import type { JobsHost, WorkerSession } from './host.ts';
-import { invalid, type WorkSettings } from './options.ts';
+import { type WorkSettings } from './options.ts';
 import { Run, type RunOwner } from './run.ts';
 import { WorkedQueue } from './worked-queue.ts';
 import { FIRST_STATE, nextCommand, nextState, type WorkerEvent } from './worker-phase.ts';

@@ -1,6 +1,6 @@
 /** Turns the option `discover` into a function that returns addresses. */
 import { lookup, Resolver } from 'node:dns/promises';
-import { HoldfastError, oneLine } from '../../base/index.ts';
+import { invalid, oneLine } from '../../base/index.ts';
 import { formatAddress, hostOf, parseAddress, resolverAt, useDnsServer } from '../../wire/index.ts';
 import { isUnknownName, resolvesQuickly, systemLookups } from '../../wire/index.ts';
 import type { Discover } from '../api/connect.ts';
@@ -132,8 +132,4 @@ function checked(addresses: unknown, isReturned = false): readonly string[] {
     if (parseAddress(address).port === 0) throw invalid(`${shown}: cannot connect to port 0`);
   }
   return [...new Set<string>(addresses)];
-}
-
-function invalid(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
 }

@@ -1,5 +1,5 @@
 /** Calls to a specific member, which serves them itself whether or not it is the leader. */
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, invalid } from '../../base/index.ts';
 import type { Channel, MemberStatus, StatusReport } from '../../protocol/index.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
@@ -118,10 +118,7 @@ export class MemberCalls {
     const member = members.find((one) => one.id === id);
     if (member === undefined) {
       const names = members.map((one) => one.id).join(', ');
-      throw new HoldfastError(
-        'invalid-argument',
-        `${id} is not a member; the members are ${names}`,
-      );
+      throw invalid(`${id} is not a member; the members are ${names}`);
     }
     const known = this.#links.get(id);
     if (known !== undefined) return known;

@@ -1,4 +1,4 @@
-import { HoldfastError } from '../../base/index.ts';
+import { invalid } from '../../base/index.ts';
 import { isStandardSchema } from '../../base/standard-schema.ts';
 import { unawaited } from '../../system/index.ts';
 import type { Accepted } from '../api/accepted.ts';
@@ -67,10 +67,7 @@ export class CodecRegistry<T> implements TypedRegistry<T> {
 
   constructor(registry: Registry, codec: Codec<T>) {
     if (isStandardSchema(codec) && typeof codec.decode !== 'function') {
-      throw new HoldfastError(
-        'invalid-argument',
-        '`as` takes a codec: pass `codecs.schema(schema)`',
-      );
+      throw invalid('`as` takes a codec: pass `codecs.schema(schema)`');
     }
     this.#registry = registry;
     this.#codec = {

@@ -1,5 +1,5 @@
 /** Converts the options of `watch` to a request, and the events in a response to public items. */
-import { HoldfastError } from '../../base/index.ts';
+import { invalid } from '../../base/index.ts';
 import type { WatchFilter } from '../../protocol/index.ts';
 import {
   type ByteString,
@@ -72,10 +72,6 @@ function watchFilter({ events, causes, previous }: WatchOptions): WatchFilter {
   }
   const named = [...new Set(causes ?? [])];
   return { types: events ?? 'all', causes: named, previous: previous !== false };
-}
-
-function invalid(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
 }
 
 /**

@@ -1,5 +1,5 @@
 /** The controls of a node that runs on this thread. */
-import { checkKnownOptions, HoldfastError, optionNames } from '../../base/index.ts';
+import { checkKnownOptions, invalid, optionNames } from '../../base/index.ts';
 import type { ConnectionTracker } from '../../connections/index.ts';
 import type { MembershipChange, NodeId, NodeLogger, RaftNode } from '../../node/index.ts';
 import { membersOf } from '../../server/index.ts';
@@ -53,14 +53,11 @@ export function renewCertificates(
 ): void {
   checkKnownOptions('renewCertificates', next, TEXT_NAMES);
   if (present === undefined) {
-    throw new HoldfastError(
-      'invalid-argument',
-      'this node was started without TLS: restart it with the option `tls`',
-    );
+    throw invalid('this node was started without TLS: restart it with the option `tls`');
   }
   if (isOfSecret(present)) {
     const rule = 'a node with a secret has no certificates to renew';
-    throw new HoldfastError('invalid-argument', `${rule}: restart it to replace the secret`);
+    throw invalid(`${rule}: restart it to replace the secret`);
   }
   present.renew(next, owner);
 }

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { constants } from 'node:os';
 import { basename, dirname } from 'node:path';
+import { unlessThrows } from '../../base/index.ts';
 import { realPathOf } from '../../log-store/store-location.ts';
 
 const SHELL = /^(a|ba|da|z)?sh$/;
@@ -108,9 +109,5 @@ function readProc(name: string): string {
 
 /** Returns '' on other systems, and for a process that is hidden or has ended. */
 function readText(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
+  return unlessThrows(() => readFileSync(file, 'utf8')) ?? '';
 }

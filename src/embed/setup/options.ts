@@ -1,6 +1,6 @@
 /** The public options of all entries, and which names go together. */
 import type { Worker } from 'node:worker_threads';
-import { checkKnownOptions, HoldfastError, optionNames, type Logger } from '../../base/index.ts';
+import { checkKnownOptions, invalid, optionNames, type Logger } from '../../base/index.ts';
 import type { Discover, LoginOptions, RegistryOptions } from '../../client/index.ts';
 import type { LogLevel, StateMachine } from '../../node/index.ts';
 import type { ServerOptions } from '../../server/index.ts';
@@ -278,8 +278,4 @@ function checkNoneForFixedPeers(given: Readonly<Record<string, unknown>>): void 
       ? 'replicas always run the registry: pass your state machines in `machines`'
       : `replicas generate their own ids and find each other, so leave ${other} out`;
   throw invalid(`${other} cannot be used with discover: ${rule}`);
-}
-
-function invalid(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
 }

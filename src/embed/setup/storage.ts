@@ -1,6 +1,12 @@
 /** The options `data` and `store`, before any store is opened. */
 import { resolve } from 'node:path';
-import { HoldfastError, nearestName, oneLine, type LogLevel } from '../../base/index.ts';
+import {
+  invalid,
+  nearestName,
+  oneLine,
+  type HoldfastError,
+  type LogLevel,
+} from '../../base/index.ts';
 import { STORE_NAMES } from '../../log-store/data-directory.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import { locationOf } from '../../log-store/store-location.ts';
@@ -95,10 +101,6 @@ function needsDisk(store: Storage['store']): HoldfastError {
     'HOLDFAST_MAY_LOSE_DATA=true';
   const remedy = store === undefined ? `${disk}. ${memory}` : `${disk}, which \`store\` uses`;
   return invalid(`a replica needs a disk: ${remedy}. ${HOSTS}`);
-}
-
-function invalid(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
 }
 
 export function describeInstance(store: LogStore): string {

@@ -1,5 +1,5 @@
 /** Reads from the environment variables what a service's options leave open. */
-import { HoldfastError, parseAddresses, type LogLevel } from '../../base/index.ts';
+import { invalid, parseAddresses, type LogLevel } from '../../base/index.ts';
 import type { StoreKind } from '../../log-store/data-directory.ts';
 import { parseSwitch } from '../../protocol/validation.ts';
 import { optionsOf } from '../../settings/options.ts';
@@ -83,7 +83,7 @@ export function withVariables(
 function parseThread(text: string): boolean {
   const isOn = parseSwitch(text);
   if (isOn !== undefined) return isOn;
-  throw new HoldfastError('invalid-argument', 'HOLDFAST_THREAD: it must be true or false');
+  throw invalid('HOLDFAST_THREAD: it must be true or false');
 }
 
 /** Throws unless HOLDFAST_STORE names a kind of store that this process can use. */
@@ -93,7 +93,7 @@ function checkStoreVariable(kind: StoreKind, isInMemory: boolean): void {
     ? 'needs a data directory: set HOLDFAST_DATA to one for this replica alone'
     : 'suits only a replica without HOLDFAST_DATA: set it to file, sqlite or level';
   const text = `HOLDFAST_STORE=${kind} ${problem}, or unset HOLDFAST_STORE`;
-  throw new HoldfastError('invalid-argument', text);
+  throw invalid(text);
 }
 
 /** Returns the mode that the options or the variables choose, if they choose one. */
@@ -109,8 +109,4 @@ function modeOf(
   const where = discover ?? (variables['HOLDFAST_DISCOVER']?.trim() || undefined);
   if (where === undefined) return undefined;
   return where === 'local' ? 'local' : 'replica';
-}
-
-function invalid(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
 }

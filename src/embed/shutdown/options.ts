@@ -1,7 +1,7 @@
 /** The option `shutdown`, and its validation. */
 import { constants } from 'node:os';
 import { isMainThread } from 'node:worker_threads';
-import { checkKnownOptions, HoldfastError, oneLine, optionNames } from '../../base/index.ts';
+import { checkKnownOptions, invalid, oneLine, optionNames } from '../../base/index.ts';
 import { parseDuration, type Duration } from '../../client/index.ts';
 import { STOP_SIGNALS } from '../../system/index.ts';
 import { checkDrain, type Drain } from './drains.ts';
@@ -75,8 +75,4 @@ function checkSignals(signals: unknown): void {
     if (isKnown && !UNCATCHABLE.has(signal)) continue;
     throw invalid(`${rule}; not '${oneLine(String(signal), 40)}'`);
   }
-}
-
-function invalid(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
 }

@@ -1,6 +1,7 @@
 /** The clock of `testJobs` and `testService`, which only a test moves. */
+import { invalid } from '../../base/index.ts';
 import type { Duration } from '../../client/index.ts';
-import { durationOrZero, invalid } from '../../client/jobs/options.ts';
+import { durationOrZero } from '../../client/jobs/options.ts';
 
 /** Options of `testJobs`. */
 export interface TestJobsOptions {

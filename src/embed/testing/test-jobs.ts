@@ -1,6 +1,6 @@
 /** `testJobs`: the rules and the worker of jobs without a cluster, on a clock that a test moves. */
 import { EventEmitter, on } from 'node:events';
-import { checkKnownOptions, HoldfastError, NEWEST_LEVEL, optionNames } from '../../base/index.ts';
+import { checkKnownOptions, invalid, NEWEST_LEVEL, optionNames } from '../../base/index.ts';
 import type { Duration, Jobs } from '../../client/index.ts';
 import { decodeResult, encodeRequest, type JobsHost } from '../../client/jobs/host.ts';
 import { ClientJobs } from '../../client/jobs/jobs.ts';
@@ -129,10 +129,7 @@ class FakeHost extends TestClock implements JobsHost {
       return { payload: this.#rules.query(body, NEWEST_LEVEL, () => undefined), revision: 0 };
     },
     operation: () => {
-      throw new HoldfastError(
-        'invalid-argument',
-        'testJobs does not support transactions: use testService',
-      );
+      throw invalid('testJobs does not support transactions: use testService');
     },
   };
 

@@ -1,8 +1,8 @@
 /** `testService`: the real client and the real rules, without ports, files or real time. */
-import { checkKnownOptions, optionNames } from '../../base/index.ts';
+import { checkKnownOptions, invalid, optionNames } from '../../base/index.ts';
 import { workMetrics } from '../../client/calls/work-metrics.ts';
 import type { Duration } from '../../client/index.ts';
-import { durationOrZero, invalid } from '../../client/jobs/options.ts';
+import { durationOrZero } from '../../client/jobs/options.ts';
 import type { OpenEndpoint } from '../../client/link/link.ts';
 import { RetryingLink } from '../../client/link/retrying-link.ts';
 import { defaultSettings, NodeLogger } from '../../node/index.ts';

@@ -1,7 +1,7 @@
 /** Calls a user's `ByteStore`: one call at a time, with checked results and Holdfast's errors. */
 import { inspect, types } from 'node:util';
-import { HoldfastError, messageOf } from '../../base/index.ts';
-import { invalidArgument, isFull } from '../errors.ts';
+import { HoldfastError, invalid, messageOf } from '../../base/index.ts';
+import { isFull } from '../errors.ts';
 import type { ByteStore } from './contract.ts';
 
 const METHODS = ['open', 'keys', 'get', 'write', 'close', 'destroy'] as const;
@@ -27,7 +27,7 @@ function failureOf(method: Method, error: unknown): HoldfastError {
 
 function wrongResult(call: string, result: unknown, expected: string): HoldfastError {
   const found = `\`${call}\` of the ByteStore resolved to ${shown(result)}`;
-  return invalidArgument(`${found}: it must resolve to ${expected}; ${MANUAL}`);
+  return invalid(`${found}: it must resolve to ${expected}; ${MANUAL}`);
 }
 
 export class ByteStoreCalls implements ByteStore {
@@ -40,7 +40,7 @@ export class ByteStoreCalls implements ByteStore {
     const missing = METHODS.filter((name) => typeof Object(store)[name] !== 'function');
     if (missing.length > 0) {
       const rule = `logStoreOn takes an object with the methods ${METHODS.join(', ')}`;
-      throw invalidArgument(`${rule}, but this one lacks ${missing.join(', ')}: ${MANUAL}`);
+      throw invalid(`${rule}, but this one lacks ${missing.join(', ')}: ${MANUAL}`);
     }
     this.#store = store;
   }

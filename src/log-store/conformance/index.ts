@@ -10,8 +10,7 @@
  * const module = new URL('./my-store.js', import.meta.url);
  * testLogStore({ test, create: createStore, module });
  */
-import { optionNames, checkKnownOptions } from '../../base/index.ts';
-import { invalidArgument } from '../errors.ts';
+import { invalid, optionNames, checkKnownOptions } from '../../base/index.ts';
 import { defineBoundaries } from './boundaries.ts';
 import { defineCrashes } from './crashes.ts';
 import { defineDamage } from './damage.ts';
@@ -56,7 +55,7 @@ export function testLogStore(options: ConformanceOptions): void {
   checkKnownOptions('testLogStore', options, NAMES);
   const { freesSpaceWithinBytes: limit } = options as DurableStoreOptions;
   if (limit !== undefined && !(Number.isSafeInteger(limit) && limit > 0)) {
-    throw invalidArgument('testLogStore: freesSpaceWithinBytes must be a whole number above 0');
+    throw invalid('testLogStore: freesSpaceWithinBytes must be a whole number above 0');
   }
   const long = options.long ?? process.env['HOLDFAST_CONFORMANCE_LONG'] !== undefined;
   let location: Promise<DataLocation> | undefined;

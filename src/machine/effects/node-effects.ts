@@ -2,7 +2,7 @@
  * A node's API for effects. It is the same whether the machine replaces the registry or runs
  * alongside it.
  */
-import { HoldfastError } from '../../base/index.ts';
+import { invalid } from '../../base/index.ts';
 import type { Finish } from '../../embed/index.ts';
 import type { ListedEffect } from './effect.ts';
 import { handleEffects, type HandlingParts } from './handling.ts';
@@ -35,8 +35,7 @@ const handled = new WeakSet<object>();
 /** Runs `handleEffects`, but throws if this state machine instance already has a handler. */
 export async function handleOnce<E>(machine: object, parts: HandlingParts<E>): Promise<void> {
   if (handled.has(machine)) {
-    throw new HoldfastError(
-      'invalid-argument',
+    throw invalid(
       'this node already has an effect handler: abort its signal first, and await its promise',
     );
   }

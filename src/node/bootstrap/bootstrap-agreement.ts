@@ -3,6 +3,7 @@
  * stores that it begins with. See docs/internals/decisions/bootstrap.md for the protocol and its
  * proof.
  */
+import { unlessThrows } from '../../base/index.ts';
 import type { LogIndex, Metadata, NodeId, Term } from '../../raft/index.ts';
 import type { PeerIdentity } from '../../transport/index.ts';
 
@@ -30,12 +31,7 @@ export function agreementText({ round, storeIds, index }: BootstrapAgreement): s
 /** Parses the output of `agreementText`. Returns undefined for any other text. */
 export function parseAgreement(text: string): BootstrapAgreement | undefined {
   if (!text.startsWith(MARK)) return undefined;
-  let parts: unknown;
-  try {
-    parts = JSON.parse(text.slice(MARK.length));
-  } catch {
-    return undefined;
-  }
+  const parts = unlessThrows((): unknown => JSON.parse(text.slice(MARK.length)));
   if (!Array.isArray(parts)) return undefined;
   const [round, index, ...stores] = parts as unknown[];
   if (!Number.isSafeInteger(round) || !Number.isSafeInteger(index)) return undefined;

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { HoldfastError, levelFor, supports, utf8ToByteString } from '../../base/index.ts';
+import { HoldfastError, invalid, levelFor, supports, utf8ToByteString } from '../../base/index.ts';
 import type { CallResult } from '../../node/index.ts';
 import { encodeLoginResponse, type LoginResponse, type LoginStep } from '../../protocol/index.ts';
 import { GUEST, NODE, type Login, type Rights } from '../../registry/index.ts';
@@ -189,8 +189,7 @@ export class ClientLogin {
     this.#challenge = undefined;
     if (challenge === undefined) {
       result(
-        new HoldfastError(
-          'invalid-argument',
+        invalid(
           'the client sent an authentication proof without requesting a challenge' +
             ': this is a bug in the client',
         ),

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { FIRST_LEVEL, HoldfastError, LOG_LEVELS, type Logger } from '../../base/index.ts';
+import { FIRST_LEVEL, invalid, LOG_LEVELS, type Logger } from '../../base/index.ts';
 import {
   defaultSettings,
   NODE_SETTING_TABLE,
@@ -370,8 +370,4 @@ export function checkLimits(
     throw invalid(`${command} is too small for ${value}: raise the first, or lower the second`);
   }
   return limits;
-}
-
-function invalid(message: string): HoldfastError {
-  return new HoldfastError('invalid-argument', message);
 }

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { HoldfastError } from '../../../base/index.ts';
+import { HoldfastError, unlessThrows } from '../../../base/index.ts';
 import { makeDirectory } from '../../../log-store/directory.ts';
 import { lockDirectory, type DirectoryLock } from '../../../log-store/index.ts';
 import {
@@ -169,11 +169,7 @@ export class HolderLock {
   }
 
   #lastStop(): Stop | undefined {
-    try {
-      return JSON.parse(readFileSync(this.#file('stopped'), 'utf8')) as Stop;
-    } catch {
-      return undefined;
-    }
+    return unlessThrows(() => JSON.parse(readFileSync(this.#file('stopped'), 'utf8')) as Stop);
   }
 
   /** Call it before the node starts, so that the downtime counts only once. */

@@ -1,7 +1,10 @@
-/** Keeps replicas from beginning empty beside a volume with the only copy of one machine's data. */
+/**
+ * Keeps replicas from beginning empty beside a volume with the only copy of one machine's data.
+ * A volume may be a single file, read-only, or another user's. None of that must fail a start.
+ */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HoldfastError } from '../../../base/index.ts';
+import { HoldfastError, unlessThrows } from '../../../base/index.ts';
 import { holderFolder } from '../../../log-store/lock/holder-file.ts';
 import { containerLaunchers, volumes } from '../../setup/container.ts';
 import type { Host } from '../../setup/host.ts';
@@ -10,12 +13,12 @@ const fileOf = (data: string): string => join(holderFolder(data), 'unsaved');
 
 /** Records that this data directory has the only copy of the service's data. */
 export function markUnsaved(data: string, name: string): void {
-  unlessDenied(() => writeFileSync(fileOf(data), name));
+  unlessThrows(() => writeFileSync(fileOf(data), name));
 }
 
 /** Call it once backups or other replicas get the data. */
 export function unmarkUnsaved(data: string): void {
-  unlessDenied(() => rmSync(fileOf(data), { force: true }));
+  unlessThrows(() => rmSync(fileOf(data), { force: true }));
 }
 
 /**
@@ -26,7 +29,7 @@ export function checkNoneUnsaved(name: string, { platform }: Host): void {
   if (platform === undefined && containerLaunchers() === undefined) return;
   const data = volumes()
     .flatMap((volume) => [volume, ...foldersIn(volume)])
-    .find((folder) => unlessDenied(() => readFileSync(fileOf(folder), 'utf8')) === name);
+    .find((folder) => unlessThrows(() => readFileSync(fileOf(folder), 'utf8')) === name);
   if (data === undefined) return;
   const rule = `${data} has data of ${name} that are in no backup, and replicas would lack them`;
   const remedy =
@@ -37,15 +40,6 @@ export function checkNoneUnsaved(name: string, { platform }: Host): void {
 }
 
 function foldersIn(volume: string): string[] {
-  const entries = unlessDenied(() => readdirSync(volume, { withFileTypes: true })) ?? [];
+  const entries = unlessThrows(() => readdirSync(volume, { withFileTypes: true })) ?? [];
   return entries.filter((one) => one.isDirectory()).map((one) => join(volume, one.name));
-}
-
-/** A volume may be a single file, read-only, or another user's. None of that must fail a start. */
-function unlessDenied<T>(access: () => T): T | undefined {
-  try {
-    return access();
-  } catch {
-    return undefined;
-  }
 }

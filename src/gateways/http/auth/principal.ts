@@ -1,6 +1,6 @@
 /** Authenticates HTTP requests, and logs browsers in and out. */
 import type { HttpRequest } from '../../../connections/index.ts';
-import { HoldfastError } from '../../../base/index.ts';
+import { HoldfastError, invalid } from '../../../base/index.ts';
 import type { Registry } from '../../../client/index.ts';
 import { namesShownBy, readLoginToken } from '../../../wire/index.ts';
 import type { HttpLogins, HttpNode, LoginAccess, PageUser } from '../http-node.ts';
@@ -107,10 +107,7 @@ export class Principals {
   #localLogin(cookie: string, logins: HttpLogins): number {
     const login = this.#local.find(cookie);
     if (login !== undefined && logins.accessOf(login) !== undefined) return login;
-    throw new HoldfastError(
-      'invalid-argument',
-      'this cookie has expired, or was issued by another node: log in again',
-    );
+    throw invalid('this cookie has expired, or was issued by another node: log in again');
   }
 
   /** Handles `POST /login`. `body` is an unvalidated `LoginBody`. */

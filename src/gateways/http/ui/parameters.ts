@@ -1,4 +1,5 @@
 /** Reads the parameters of the page's requests, and writes keys as the page expects them. */
+import { unlessThrows } from '../../../base/index.ts';
 import type { Text } from '../page/data.ts';
 import { HttpError } from '../reply.ts';
 
@@ -42,11 +43,7 @@ export function textOf(bytes: Uint8Array): Text {
 
 /** Decodes UTF-8; undefined if the bytes are invalid. */
 export function plainText(bytes: Uint8Array): string | undefined {
-  try {
-    return decoder.decode(bytes);
-  } catch {
-    return undefined;
-  }
+  return unlessThrows(() => decoder.decode(bytes));
 }
 
 /** Encodes a key, which may be binary, as the cursor `after` of the next page. */

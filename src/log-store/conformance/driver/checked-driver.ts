@@ -3,7 +3,7 @@
  * driver is checked with exactly the calls that a node makes. Results and errors pass unchanged.
  */
 import { inspect, types } from 'node:util';
-import { messageOf } from '../../../base/index.ts';
+import { isPromise, messageOf, unlessThrows } from '../../../base/index.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../../block-medium.ts';
 import { decodeStoredSnapshot } from '../../record-codec.ts';
 import { blockKey, chunkKey, digestOf, recordKey } from './driver-model.ts';
@@ -11,10 +11,6 @@ import type { Change, DriverModel } from './driver-model.ts';
 import type { Findings } from './findings.ts';
 
 type Visit = (first: number, bytes: Uint8Array) => void;
-
-function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
-  return typeof (value as { readonly then?: unknown } | undefined)?.then === 'function';
-}
 
 function shown(value: unknown): string {
   if (isPromise(value)) return 'a promise';
@@ -33,11 +29,7 @@ function commitText({ records, removed, added }: BlockChange): string {
 
 /** Returns the id of the snapshot that the record `snapshot` names, unless it is damaged. */
 export function snapshotIdIn(record: Uint8Array | undefined): number | undefined {
-  try {
-    return record && decodeStoredSnapshot(record).id;
-  } catch {
-    return undefined;
-  }
+  return record && unlessThrows(() => decodeStoredSnapshot(record).id);
 }
 
 /** The optional members of a driver, which are passed on as they are. */
@@ -301,11 +293,7 @@ export class CheckedDriver implements BlockMedium {
 
   /** A store never asks for a missing chunk, so a driver may as well throw for one. */
   #hasChunk(id: number, position: number): boolean {
-    try {
-      return types.isUint8Array(this.#driver.readChunk(id, position));
-    } catch {
-      return false;
-    }
+    return types.isUint8Array(unlessThrows(() => this.#driver.readChunk(id, position)));
   }
 
   /**
