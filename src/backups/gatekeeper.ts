@@ -2,8 +2,7 @@
 import type { GatedHost, GateView } from '../replica/index.ts';
 import { ownerName } from './catalog.ts';
 import { sleep, within, type BackupContext } from './context.ts';
-import { decide, leads } from './gate.ts';
-import type { Candidate, Decision, WaitReason } from './gate.ts';
+import { decide, leads, type Candidate, type Decision, type WaitReason } from './gate.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { checkNotMistyped } from './lookalike.ts';
 import { recordIn, recordText, type OwnerRecord, type Start } from './record.ts';

@@ -1,7 +1,6 @@
 /** Exit codes, and errors as one line on stderr, for people or for scripts. */
 import { constants } from 'node:os';
-import { HoldfastError, oneLine, printableJson, messageOf } from '../base/index.ts';
-import type { ErrorCode } from '../base/index.ts';
+import { HoldfastError, messageOf, oneLine, printableJson, type ErrorCode } from '../base/index.ts';
 import { faultsOf } from '../client/link/dial-faults.ts';
 
 /** Exit codes that scripts may rely on. */

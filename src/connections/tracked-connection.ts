@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
-import type { GrowingTimeouts } from '../base/index.ts';
-import { InvariantError } from '../base/index.ts';
+import { InvariantError, type GrowingTimeouts } from '../base/index.ts';
 import { queueMicrotask } from '../system/index.ts';
 import { MAX_HELLO_BYTES } from '../wire/index.ts';
 import { deadlineMs, timeoutReason, WaitClock } from './deadlines.ts';

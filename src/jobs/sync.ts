@@ -5,8 +5,7 @@
 import { MIB } from '../base/index.ts';
 import { JOB_LIMITS, LAST_DATE, RejectedCall } from '../registry/index.ts';
 import type { ClaimedJob, JobClaims } from '../registry/index.ts';
-import { fields, list, malformed, oneOf, queueName, text, whole } from './input.ts';
-import type { Fields } from './input.ts';
+import { fields, list, malformed, oneOf, queueName, text, whole, type Fields } from './input.ts';
 import { widenTrial } from './losses.ts';
 import { fail, giveBack, succeed } from './outcomes.ts';
 import type { Queues } from './queues.ts';

@@ -5,8 +5,7 @@ import { AcknowledgedMark, readAcknowledged, type Acknowledged } from './acknowl
 import type { AwaitedMedium, MediumReader } from './awaited-medium.ts';
 import { resultOf, runAwaiting, type Awaiting } from './awaiting.ts';
 import type { LogBackend, LogChange, StoredState } from './backend.ts';
-import { BlockLog, nextEntry } from './block-log.ts';
-import type { LogBounds, SplitBlocks } from './block-log.ts';
+import { BlockLog, nextEntry, type LogBounds, type SplitBlocks } from './block-log.ts';
 import type { BlockChange, BlockMedium, RecordName, StoredRecord } from './block-medium.ts';
 import { REPORTED_AS } from './block-verify.ts';
 import { RECORD_OVERHEAD_BYTES, RecordReader } from './entry-codec.ts';

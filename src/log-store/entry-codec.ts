@@ -22,8 +22,7 @@ import {
   plainBytes,
   unreachable,
 } from '../base/index.ts';
-import { makeEntry } from '../raft/index.ts';
-import type { Entry, EntryType, LogIndex, Term } from '../raft/index.ts';
+import { makeEntry, type Entry, type EntryType, type LogIndex, type Term } from '../raft/index.ts';
 
 const VERSION = 1;
 const CHECKSUM_BYTES = 4;

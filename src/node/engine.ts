@@ -48,8 +48,7 @@ import { StateCapacity } from './members/state-capacity.ts';
 import { Transfers } from './calls/transfers.ts';
 import { WatchedLease } from './calls/watched-lease.ts';
 import { unavailableResult } from './members/unavailable.ts';
-import { failure } from './runtime/waiter.ts';
-import type { UnavailableResult, Waiter } from './runtime/waiter.ts';
+import { failure, type UnavailableResult, type Waiter } from './runtime/waiter.ts';
 
 export interface EngineContext {
   readonly runtime: Runtime;

@@ -1,8 +1,7 @@
 /** A node from start to stop, and the calls it accepts. */
 import { HoldfastError, invariant, limitFields, type Consistency } from '../base/index.ts';
 import type { Metric } from '../metrics/index.ts';
-import { levelOf, memberOf } from '../raft/index.ts';
-import type { Entry, Membership, NodeId } from '../raft/index.ts';
+import { levelOf, memberOf, type Entry, type Membership, type NodeId } from '../raft/index.ts';
 import type { AutopilotCalls } from './runtime/autopilot-calls.ts';
 import type {
   CallResult,

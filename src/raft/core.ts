@@ -6,8 +6,7 @@ import { MembershipHistory } from './membership-history.ts';
 import { isJoint, isMember, isVoter, memberOf } from './membership.ts';
 import { Outbox } from './outbox.ts';
 import { RaftLog } from './raft-log.ts';
-import type { RoleState } from './roles.ts';
-import { followerRole } from './roles.ts';
+import { followerRole, type RoleState } from './roles.ts';
 import { isBoundByFormerSettings } from './told-promises.ts';
 import type {
   Entry,

@@ -1,7 +1,6 @@
 /** The in-memory suffix of the log: the newest entries, without gaps up to the last index. */
 import { invariant } from '../base/index.ts';
-import type { EntryBatch } from './entry.ts';
-import { logIndex } from './entry.ts';
+import { logIndex, type EntryBatch } from './entry.ts';
 import type { Entry, LogIndex } from './types.ts';
 
 /** The minimum number of cleared slots at the start of `#entries` before the array is trimmed. */

@@ -3,8 +3,7 @@
  * durable.
  */
 import { invariant } from '../base/index.ts';
-import type { EntryBatch } from './entry.ts';
-import { NO_INDEX, NO_TERM, logIndex } from './entry.ts';
+import { logIndex, NO_INDEX, NO_TERM, type EntryBatch } from './entry.ts';
 import { EntryTail } from './entry-tail.ts';
 import { lastInherited } from './inherited.ts';
 import { PersistTracker } from './persist-tracker.ts';

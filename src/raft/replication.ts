@@ -2,8 +2,7 @@
 import { ApplyDelay } from './apply-delay.ts';
 import { matchAdvanced } from './commit.ts';
 import type { Core } from './core.ts';
-import type { EntryBatch } from './entry.ts';
-import { NO_INDEX, batchOf, logIndex } from './entry.ts';
+import { batchOf, logIndex, NO_INDEX, type EntryBatch } from './entry.ts';
 import type { Progress } from './progress.ts';
 import {
   preferredFollowers,

@@ -3,8 +3,7 @@ import { invariant } from '../base/index.ts';
 import type { Core } from './core.ts';
 import { newTally } from './quorum.ts';
 import { rejectForwardedReads, rejectLeaderReads } from './reads.ts';
-import type { CandidateRole, PreCandidateRole } from './roles.ts';
-import { followerRole } from './roles.ts';
+import { followerRole, type CandidateRole, type PreCandidateRole } from './roles.ts';
 import { leaveTransfer, settleHandover } from './transfer.ts';
 import type { NodeId, Term } from './types.ts';
 

@@ -1,8 +1,7 @@
 import { HoldfastError, messageOf } from '../base/index.ts';
 import type { LogStore, RecoveredLog } from '../log-store/index.ts';
-import { beginSuccessor, markOutdated, replayStore } from '../node/index.ts';
+import { beginSuccessor, isSeed, markOutdated, replayStore, restoreFrom } from '../node/index.ts';
 import type { Environment, LogNoteKeeper, NodeId, Survivor } from '../node/index.ts';
-import { isSeed, restoreFrom } from '../node/index.ts';
 import type { ReplicaBackups, StoreEdit } from './contract.ts';
 import type { Yield } from './gate-view.ts';
 import { endOf, markAsSpare, membershipsOf } from './stored-member.ts';

@@ -1,9 +1,8 @@
 /** The commands auth and whoami: whether clients have to log in, and this client's identity. */
 import type { Command } from 'commander';
-import type { ClientContext } from '../context.ts';
 import type { Identity, Registry, SessionDetails } from '../../client/index.ts';
 import { nodeStatuses } from '../status/cluster-status.ts';
-import { withClient } from '../context.ts';
+import { withClient, type ClientContext } from '../context.ts';
 import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printResult, printText, table } from '../output.ts';

@@ -7,11 +7,10 @@ import {
   type Response,
 } from '../../protocol/index.ts';
 import { onAbort } from '../../system/index.ts';
-import { type Exchange } from '../link/connection.ts';
+import { Connection, type Exchange } from '../link/connection.ts';
 import { dateOf, type ClientEnvironment } from '../time/environment.ts';
 import { errorFromWire } from '../link/errors.ts';
 import type { BackupEndpoints } from '../link/link.ts';
-import { Connection } from '../link/connection.ts';
 import type { BackupOptions } from '../api/backup.ts';
 
 export interface BackupSource extends BackupEndpoints {

@@ -1,8 +1,6 @@
 /** What jobs need from a client. `testJobs` provides the same without a cluster. */
-import { HoldfastError, levelFor, releaseOf, supports } from '../../base/index.ts';
-import type { Feature } from '../../base/index.ts';
-import { JOB_REQUESTS, JOBS } from '../../registry/schema/index.ts';
-import type { JobRequest } from '../../registry/schema/index.ts';
+import { HoldfastError, levelFor, releaseOf, supports, type Feature } from '../../base/index.ts';
+import { JOB_REQUESTS, JOBS, type JobRequest } from '../../registry/schema/index.ts';
 import { WORKER_SESSIONS } from '../calls/essential-writes.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { RawMachine, RawMachineCommand } from '../api/machines.ts';

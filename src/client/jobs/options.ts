@@ -1,6 +1,5 @@
 /** Validates the arguments of jobs at the caller, and fills in the defaults. */
-import { backoffMs, checkKnownOptions, invalid, optionNames } from '../../base/index.ts';
-import { oneLine } from '../../base/index.ts';
+import { backoffMs, checkKnownOptions, invalid, oneLine, optionNames } from '../../base/index.ts';
 import { JOB_LIMITS, QUEUE_NAME } from '../../registry/schema/index.ts';
 import type {
   AddJobCommand,

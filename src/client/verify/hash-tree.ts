@@ -39,8 +39,7 @@ import type {
   TreeUnready,
   TreeUpdated,
 } from '../api/hash-trees.ts';
-import { resultOf } from '../calls/results.ts';
-import type { CommandResult, QueryResult } from '../calls/results.ts';
+import { resultOf, type CommandResult, type QueryResult } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 

@@ -4,12 +4,10 @@
 import assert from 'node:assert/strict';
 import { messageOf } from '../../base/index.ts';
 import { Child } from './child.ts';
-import { crashScript } from './crash-script.ts';
-import type { Script } from './crash-script.ts';
+import { crashScript, type Script } from './crash-script.ts';
 import { assertModel } from './model.ts';
 import type { DurableStoreOptions } from './options.ts';
-import { assertLog, assertRejects, entries } from './rig.ts';
-import type { Define, Rig } from './rig.ts';
+import { assertLog, assertRejects, entries, type Define, type Rig } from './rig.ts';
 
 /**
  * Returns how many operations of the script `directory` holds. It must be at least `acknowledged`

@@ -11,8 +11,7 @@ import {
 } from './model.ts';
 import type { Model } from './model.ts';
 import { Random } from './random.ts';
-import { assertEntries, index } from './rig.ts';
-import type { Define, Rig } from './rig.ts';
+import { assertEntries, index, type Define, type Rig } from './rig.ts';
 
 async function compareReads(random: Random, store: LogStore, model: Model): Promise<void> {
   const first = model.entries[0]?.index;

@@ -6,8 +6,7 @@ import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LogStore } from '../contract.ts';
 import { Random } from './random.ts';
-import { chunksOf, entry, index, snapshotMeta } from './rig.ts';
-import type { Define, Rig } from './rig.ts';
+import { chunksOf, entry, index, snapshotMeta, type Define, type Rig } from './rig.ts';
 
 const MIB = 1024 * 1024;
 const DEFAULT_LIMIT_BYTES = 512 * MIB;

@@ -9,8 +9,7 @@ import { MachineCalls, NO_RESULT, type Result } from './machine-calls.ts';
 import { restoreError, restoreFrom, notifyVersions } from '../disk/restore.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 import { SlowMachineMonitor } from '../runtime/slow-machine.ts';
-import { settle } from '../runtime/runtime.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import { settle, type Runtime } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 
 /**

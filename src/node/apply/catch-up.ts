@@ -2,8 +2,7 @@
 import type { LogIndex, Raft } from '../../raft/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Applier } from './applier.ts';
-import { progressText, restoreText } from '../disk/startup-progress.ts';
-import type { StartupProgress } from '../disk/startup-progress.ts';
+import { progressText, restoreText, type StartupProgress } from '../disk/startup-progress.ts';
 
 export class CatchUp {
   readonly #runtime: Runtime;

@@ -1,8 +1,7 @@
 /** Decides whether a start continues from the state that a machine has kept on its disk. */
 import { HoldfastError, MIB } from '../../base/index.ts';
 import type { LogStore, RecoveredLog } from '../../log-store/index.ts';
-import { decodeMembership, memberOf } from '../../raft/index.ts';
-import type { LogIndex, Membership } from '../../raft/index.ts';
+import { decodeMembership, memberOf, type LogIndex, type Membership } from '../../raft/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 

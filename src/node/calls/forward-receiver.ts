@@ -1,6 +1,5 @@
 /** The leader's side of forwarding: accepts each request at most once and collects its results. */
-import { FIRST_LEVEL, messageOf } from '../../base/index.ts';
-import type { Outcome } from '../../base/index.ts';
+import { FIRST_LEVEL, messageOf, type Outcome } from '../../base/index.ts';
 import type { Raft, Term } from '../../raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../transport/index.ts';
 import type { CallResult } from '../runtime/contract.ts';

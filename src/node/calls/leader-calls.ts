@@ -10,10 +10,8 @@ import { failure, tooManyPending } from '../runtime/waiter.ts';
 import type { ResultBatch, UnavailableResult } from '../runtime/waiter.ts';
 import type { ForwardedWork } from './forward-codec.ts';
 import { ForwardReceiver } from './forward-receiver.ts';
-import { ForwardSender } from './forward-sender.ts';
-import type { ForwardKind } from './forward-sender.ts';
-import { LeaderQueue } from './leader-queue.ts';
-import type { LeaderService } from './leader-queue.ts';
+import { ForwardSender, type ForwardKind } from './forward-sender.ts';
+import { LeaderQueue, type LeaderService } from './leader-queue.ts';
 
 /** A peer counts as silent once it has not been heard for this fraction of the election timeout. */
 const SILENT_SHARE = 0.75;

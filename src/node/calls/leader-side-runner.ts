@@ -2,14 +2,12 @@
  * Runs the state machine's `LeaderSide` while this node leads, and passes clients' queries to it.
  */
 import { isBytes, type HoldfastError } from '../../base/index.ts';
-import { levelOf } from '../../raft/index.ts';
-import type { Entry, Raft, Role, Term } from '../../raft/index.ts';
+import { levelOf, type Entry, type Raft, type Role, type Term } from '../../raft/index.ts';
 import type { LeaderService } from './leader-queue.ts';
 import type { Proposals } from './proposals.ts';
 import type { Reads } from './reads.ts';
 import type { ClusterView, LeaderSide } from '../runtime/leader-side.ts';
-import { settleAll, settleWaiter, failure } from '../runtime/waiter.ts';
-import type { Waiter } from '../runtime/waiter.ts';
+import { failure, settleAll, settleWaiter, type Waiter } from '../runtime/waiter.ts';
 
 export interface LeaderSideRunnerOptions {
   readonly side: LeaderSide | undefined;

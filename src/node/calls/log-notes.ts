@@ -3,8 +3,7 @@
  * entries: the first of each term, and later ones when a note is outdated.
  */
 import { supports } from '../../base/index.ts';
-import { levelOf, NO_BYTES } from '../../raft/index.ts';
-import type { Entry, Raft } from '../../raft/index.ts';
+import { levelOf, NO_BYTES, type Entry, type Raft } from '../../raft/index.ts';
 import type { LogNoteKeeper } from '../runtime/contract.ts';
 import { encodeNote, noteIn } from '../runtime/log-note.ts';
 

@@ -4,8 +4,7 @@ import type { LogIndex, Raft, ReadResult } from '../../raft/index.ts';
 import type { CallTiming } from '../runtime/call-timing.ts';
 import { firstIdOfIncarnation } from './forward-codec.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { failure } from '../runtime/waiter.ts';
-import type { UnavailableResult } from '../runtime/waiter.ts';
+import { failure, type UnavailableResult } from '../runtime/waiter.ts';
 
 type ReadingCore = Pick<Raft, 'leader' | 'read' | 'leaseReadIndex'>;
 

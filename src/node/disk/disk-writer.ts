@@ -19,8 +19,7 @@ import type {
   PersistRequest,
   PersistToken,
 } from '../../raft/index.ts';
-import { settle } from '../runtime/runtime.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import { settle, type Runtime } from '../runtime/runtime.ts';
 import { withMarks, type VoteMarks } from '../runtime/protection.ts';
 
 const RETRY_BACKOFF: Backoff = { firstMs: 100, maxMs: 5_000 };

@@ -2,8 +2,7 @@
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import type { FetchRequest, Raft } from '../../raft/index.ts';
-import { settle } from '../runtime/runtime.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import { settle, type Runtime } from '../runtime/runtime.ts';
 
 export interface EntryReaderOptions {
   /** Whether enough entries already wait for the state machine (backpressure). */

@@ -13,8 +13,7 @@ import {
   REPLACE_STORE,
 } from '../../base/index.ts';
 import type { LogStore, SnapshotReader } from '../../log-store/index.ts';
-import { levelOf } from '../../raft/index.ts';
-import type { SnapshotMeta } from '../../raft/index.ts';
+import { levelOf, type SnapshotMeta } from '../../raft/index.ts';
 import type { Environment } from '../runtime/contract.ts';
 import { checkVersion } from '../runtime/machine-version.ts';
 import { nextIteration } from '../runtime/runtime.ts';

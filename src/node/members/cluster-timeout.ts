@@ -1,6 +1,5 @@
 /** Makes the cluster's election timeout follow the setting that its nodes are started with. */
-import { majority } from '../../raft/index.ts';
-import type { NodeId, Raft } from '../../raft/index.ts';
+import { majority, type NodeId, type Raft } from '../../raft/index.ts';
 import type { NodeSettings } from '../runtime/settings.ts';
 import { wholeTimeout } from '../runtime/effective-settings.ts';
 import type { Runtime } from '../runtime/runtime.ts';

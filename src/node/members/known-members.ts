@@ -1,6 +1,5 @@
 /** Which nodes count as members when this node verifies the certificates of its peers. */
-import { abandonedStoreId, memberOf } from '../../raft/index.ts';
-import type { Membership, NodeId } from '../../raft/index.ts';
+import { abandonedStoreId, memberOf, type Membership, type NodeId } from '../../raft/index.ts';
 import type { MembersOnRecord, PeerIdentity } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 

@@ -17,8 +17,7 @@ import type { MembershipChange } from '../runtime/contract.ts';
 import { decodeChange } from '../calls/forward-codec.ts';
 import type { LeaderService } from '../calls/leader-queue.ts';
 import type { Peers } from './peers.ts';
-import { settleWaiter, failure } from '../runtime/waiter.ts';
-import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
+import { failure, settleWaiter, type UnavailableResult, type Waiter } from '../runtime/waiter.ts';
 
 const DONE = new Uint8Array(0);
 const CANNOT_REINSTALL = 'cannot be reinstalled (erased and resynced) now';

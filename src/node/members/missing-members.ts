@@ -1,7 +1,6 @@
 /** Warns repeatedly about missing members, before the next failure stops all writes. */
 import { memberAt, votersRemain } from '../../base/index.ts';
-import { isMember, majority, memberOf } from '../../raft/index.ts';
-import type { NodeId, Raft } from '../../raft/index.ts';
+import { isMember, majority, memberOf, type NodeId, type Raft } from '../../raft/index.ts';
 import { responseTimeoutMs, type Runtime } from '../runtime/runtime.ts';
 import type { Peers } from './peers.ts';
 

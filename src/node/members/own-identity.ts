@@ -1,7 +1,6 @@
 /** The identity that this node sends to its peers. */
 import { HoldfastError, NEWEST_LEVEL, RELEASE } from '../../base/index.ts';
-import { memberOf } from '../../raft/index.ts';
-import type { Membership, NodeId, SnapshotMeta } from '../../raft/index.ts';
+import { memberOf, type Membership, type NodeId, type SnapshotMeta } from '../../raft/index.ts';
 import type {
   PeerIdentity,
   ReleaseIdentity,

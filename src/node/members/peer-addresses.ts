@@ -1,7 +1,6 @@
 /** Chooses the addresses at which this node dials its peers. */
 import { backoffMs, type Backoff } from '../../base/index.ts';
-import { isMember } from '../../raft/index.ts';
-import type { Membership, NodeId } from '../../raft/index.ts';
+import { isMember, type Membership, type NodeId } from '../../raft/index.ts';
 import type { Environment } from '../runtime/contract.ts';
 
 /** How long one address is tried before the next. */

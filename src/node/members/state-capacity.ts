@@ -10,8 +10,7 @@ import type { Peers } from '../members/peers.ts';
 import type { StateCapacityStatus } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
-import { settleWaiter } from '../runtime/waiter.ts';
-import type { Waiter } from '../runtime/waiter.ts';
+import { settleWaiter, type Waiter } from '../runtime/waiter.ts';
 
 /** The fraction of the state's memory limit at which the node starts to warn. */
 const WARN_SHARE = 0.8;

@@ -1,7 +1,6 @@
 /** Names the cause when a call was not served in time. */
 import type { Outcome } from '../../base/index.ts';
-import { majority } from '../../raft/index.ts';
-import type { NodeId, Raft } from '../../raft/index.ts';
+import { majority, type NodeId, type Raft } from '../../raft/index.ts';
 import type { CallResult } from '../runtime/contract.ts';
 import { failure } from '../runtime/waiter.ts';
 import type { OwnMembership } from './own-membership.ts';

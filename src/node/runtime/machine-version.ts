@@ -1,7 +1,6 @@
 /** The version of the state machine: which one this node supports, and which one is active. */
 import { HoldfastError } from '../../base/index.ts';
-import { FIRST_MACHINE_VERSION, machineVersionOf } from '../../raft/index.ts';
-import type { Membership } from '../../raft/index.ts';
+import { FIRST_MACHINE_VERSION, machineVersionOf, type Membership } from '../../raft/index.ts';
 import type { ReleaseIdentity } from '../../transport/index.ts';
 import type { StateMachine } from './state-machine.ts';
 

@@ -2,8 +2,7 @@
 import { messageOf } from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import type { Raft, SnapshotChunkRequest, SnapshotMeta } from '../../raft/index.ts';
-import { settle } from '../runtime/runtime.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import { settle, type Runtime } from '../runtime/runtime.ts';
 
 interface FedChunk {
   readonly data: Uint8Array;

@@ -4,8 +4,7 @@ import type { LogStore, SnapshotReader } from '../../log-store/index.ts';
 import type { NodeId, Raft, SnapshotMeta, SnapshotReadRequest } from '../../raft/index.ts';
 import type { SnapshotChunkRequest } from '../../raft/index.ts';
 import type { Transport } from '../../transport/index.ts';
-import { settle } from '../runtime/runtime.ts';
-import { responseTimeoutMs, type Runtime } from '../runtime/runtime.ts';
+import { responseTimeoutMs, settle, type Runtime } from '../runtime/runtime.ts';
 import { ChunkWindow } from './chunk-window.ts';
 
 /**

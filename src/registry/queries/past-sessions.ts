@@ -3,13 +3,12 @@ import { MAX_PAGE_BYTES } from './key-limits.ts';
 import { checkRevision, resolveRevision, timeOfRevision } from './revision-times.ts';
 import { Page } from './page.ts';
 import { registryError } from '../limit-checks.ts';
-import { MAX_ASKED } from '../schema/past-types.ts';
+import { MAX_ASKED, type PastQuery, type PastSession } from '../schema/past-types.ts';
 import { GUEST } from '../schema/built-in-rights.ts';
 import { changeAt } from '../store/history.ts';
 import { type Actor, sessionOf } from '../store/key-version.ts';
 import type { RegistryState } from '../state.ts';
 import type { Session } from '../store/session-table.ts';
-import type { PastQuery, PastSession } from '../schema/past-types.ts';
 import type { QueryResponse } from '../schema/query-types.ts';
 import type { Revision, SessionId } from '../schema/basics.ts';
 

@@ -10,8 +10,7 @@ import {
   type NodeStatus,
   type RaftNode,
 } from '../../node/index.ts';
-import { oneLine, type HoldfastError } from '../../base/index.ts';
-import type { BackupStatus } from '../../base/index.ts';
+import { oneLine, type BackupStatus, type HoldfastError } from '../../base/index.ts';
 import type { ConnectionTracker } from '../../connections/index.ts';
 import { shedding, RegistryStateMachine } from '../../registry/index.ts';
 import type { Downtime, RegistryLimits } from '../../registry/index.ts';

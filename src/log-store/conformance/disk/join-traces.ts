@@ -2,8 +2,7 @@
  * Joins the traces of two processes. The first was killed, and the second has worked on a copy of
  * its files, so the same files have other ids there.
  */
-import { ROOT } from './trace.ts';
-import type { DirectoryEntry, TraceEvent } from './trace.ts';
+import { ROOT, type DirectoryEntry, type TraceEvent } from './trace.ts';
 
 /**
  * Added to the ids of files that the second process creates, to keep them apart from the first's.

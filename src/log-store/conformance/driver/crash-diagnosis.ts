@@ -7,8 +7,7 @@ import type { BlockMedium } from '../../block-medium.ts';
 import { encodeIdentity } from '../../record-codec.ts';
 import { snapshotIdIn } from './checked-driver.ts';
 import { applyChange, blockKey, chunkKey, digestOf, isChunkKey } from './driver-model.ts';
-import { RECORD_NAMES, recordKey } from './driver-model.ts';
-import type { Change, ChangeHistory } from './driver-model.ts';
+import { RECORD_NAMES, recordKey, type Change, type ChangeHistory } from './driver-model.ts';
 
 type Values = ReadonlyMap<string, string>;
 

@@ -4,8 +4,7 @@ import type { Image } from '../disk/image.ts';
 import type { Fault, FileChange, TraceEvent } from '../disk/trace.ts';
 import type { Change, ChangeHistory } from '../driver/driver-model.ts';
 import type { Model } from '../model.ts';
-import { History } from './history.ts';
-import type { Begun, TracedMark } from './history.ts';
+import { History, type Begun, type TracedMark } from './history.ts';
 
 export interface Crash {
   readonly type: 'kill' | 'power';

@@ -2,11 +2,9 @@
  * Tracks the calls of a recorded process, and the contents that its store may have as a result. The
  * process and the reader of its trace each keep a `History`, and feed it the same marks.
  */
-import { afterRecovery, applied, EMPTY_MODEL } from '../model.ts';
-import type { Model } from '../model.ts';
+import { afterRecovery, applied, EMPTY_MODEL, type Model } from '../model.ts';
 import { Random } from '../random.ts';
-import { STEPS } from './steps.ts';
-import type { Call, Step } from './steps.ts';
+import { STEPS, type Call, type Step } from './steps.ts';
 
 export interface Begun extends Call {
   readonly step: Step;

@@ -10,17 +10,13 @@ import type { Fault } from '../disk/trace.ts';
 import { CheckedDriver } from '../driver/checked-driver.ts';
 import { DriverModel } from '../driver/driver-model.ts';
 import { Findings } from '../driver/findings.ts';
-import { contentOf, difference } from '../model.ts';
-import type { Model } from '../model.ts';
+import { contentOf, difference, type Model } from '../model.ts';
 import type { CreateStore } from '../options.ts';
 import { codeOf, entries } from '../rig.ts';
-import { History } from './history.ts';
-import type { Begun, Mark, TracedMark } from './history.ts';
+import { History, type Begun, type Mark, type TracedMark } from './history.ts';
 import { changesFile } from './recording.ts';
-import { FAULT_TARGETS, rarePaths, scripts } from './scripts.ts';
-import type { Line } from './scripts.ts';
-import { continueAfterCrash, STORE_ID } from './steps.ts';
-import type { Step } from './steps.ts';
+import { FAULT_TARGETS, rarePaths, scripts, type Line } from './scripts.ts';
+import { continueAfterCrash, STORE_ID, type Step } from './steps.ts';
 
 const FAULTS: readonly Fault[] = ['short', 'torn', 'error'];
 

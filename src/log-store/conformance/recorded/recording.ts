@@ -2,11 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Child } from '../child.ts';
-import type { ChildTask } from '../child.ts';
+import { Child, type ChildTask } from '../child.ts';
 import { shimEnvironment } from '../disk/shim.ts';
-import { parseTrace } from '../disk/trace.ts';
-import type { TraceEvent } from '../disk/trace.ts';
+import { parseTrace, type TraceEvent } from '../disk/trace.ts';
 import type { DurableStoreOptions } from '../options.ts';
 
 export type Task = Pick<ChildTask, 'type' | 'long'>;
