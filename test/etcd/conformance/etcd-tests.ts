@@ -18,11 +18,14 @@ const SHOWN_CHARACTERS = 1_000;
 
 /** This many tests run concurrently. They mostly wait. */
 const PARTS = cpus().length + 1;
-/**
- * This test hashes 100 passwords within its own limit of 60 s, which takes 40 s on a slow machine.
- * So it runs alone.
- */
-const BUSY = 'TestCtlV3AuthCertCNWithWithConcurrentOperation';
+/** These tests have limits that a busy machine misses, so they run alone. */
+const ALONE = new Set([
+  // It hashes 100 passwords within 60 s, which takes 40 s on a slow machine.
+  'TestCtlV3AuthCertCNWithWithConcurrentOperation',
+  // They interrupt etcdctl 200 ms after its start, when it must have its signal handler.
+  'TestCtlV3Elect',
+  'TestCtlV3Lock',
+]);
 
 export const ETCD_TESTS: Suite = { name: 'etcd-tests', packages: PACKAGES, check: runSuite };
 
@@ -44,10 +47,11 @@ async function runSuite(context: SuiteContext): Promise<void> {
     else excepted += 1;
   };
   const shares = Array.from({ length: PARTS }, (_, i) =>
-    names.filter((name, n) => n % PARTS === i && name !== BUSY),
+    names.filter((name, n) => n % PARTS === i && !ALONE.has(name)),
   );
   await Promise.all(shares.map((share) => runTests(program, share, guard, onOutcome)));
-  if (names.includes(BUSY)) await runTests(program, [BUSY], guard, onOutcome);
+  const alone = names.filter((name) => ALONE.has(name));
+  if (alone.length > 0) await runTests(program, alone, guard, onOutcome);
   report(`${passed} of etcd's own tests pass; ${excepted} are exceptions`, passed > 0);
 }
 
