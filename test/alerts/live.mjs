@@ -88,16 +88,14 @@ async function watch(directory, begin) {
       .toSorted((one, other) => one.localeCompare(other));
     return [...new Set(names)].join();
   };
-  await reach('no alert fires', async () => (await firing()) === '');
+  await reachAlerts('no alert fires', firing, '');
 
   const follower = nodes[IDS.findIndex((id) => id !== leader)];
   follower.kill('SIGSTOP');
   const expected = 'HoldfastMemberUnreachable,HoldfastNodeDown';
-  await reach(`${expected} fire for a follower that stands still`, async () => {
-    return (await firing()) === expected;
-  });
+  await reachAlerts(`${expected} fire for a follower that stands still`, firing, expected);
   follower.kill('SIGCONT');
-  await reach('the follower is back', async () => (await firing()) === '');
+  await reachAlerts('the follower is back', firing, '');
 
   await loseAll(nodes, firing);
 
@@ -112,9 +110,8 @@ async function watch(directory, begin) {
   );
   writeFileSync(config, targets);
   prometheus.kill('SIGHUP');
-  await reach('an alert fires for a node whose authority ends before its certificate', async () => {
-    return (await firing()) === 'HoldfastCertificateEnds';
-  });
+  const ending = 'an alert fires for a node whose authority ends before its certificate';
+  await reachAlerts(ending, firing, 'HoldfastCertificateEnds');
   await reach('the dashboard shows that, too', async () => {
     return (await panelsWithoutData(ask)).length === 0;
   });
@@ -126,7 +123,7 @@ async function loseAll(nodes, firing) {
     return (await firing()).split(',').includes('HoldfastNoQuorum');
   });
   for (const node of nodes) node.kill('SIGCONT');
-  await reach('all nodes are back', async () => (await firing()) === '');
+  await reachAlerts('all nodes are back', firing, '');
 }
 
 /** The options of a node whose certificate lasts a year, but whose CA expires within days. */
@@ -144,7 +141,10 @@ function certificates(directory) {
 function configure(directory, targets) {
   const [from, rules] = ['deploy/prometheus', 'holdfast.rules.yml'];
   cpSync(join(from, rules), join(directory, rules));
-  const quick = readFileSync(join(from, rules), 'utf8').replaceAll(/for: \w+/g, 'for: 2s');
+  const quick = readFileSync(join(from, rules), 'utf8')
+    .replaceAll(/for: \w+/g, 'for: 2s')
+    // A busy machine causes stalls and elections, whose alerts would outlast the test.
+    .replaceAll(/(?<=(?:event_loop_delay|leader_changes)\S+\[\d+)m\]/g, 's]');
   writeFileSync(join(directory, rules), quick);
   const config = readFileSync(join(from, 'prometheus.yml'), 'utf8')
     .replaceAll(/_interval: \w+/g, '_interval: 1s')
@@ -178,4 +178,13 @@ async function resultOf(url) {
 async function reach(what, holds) {
   await until(what, holds, { withinMs: LONGEST_MS, everyMs: 500 });
   console.log(what);
+}
+
+/** Waits until exactly these alerts fire. */
+async function reachAlerts(what, firing, expected) {
+  try {
+    await reach(what, async () => (await firing()) === expected);
+  } catch (cause) {
+    throw new Error(`the firing alerts are '${await firing()}', not '${expected}'`, { cause });
+  }
 }
