@@ -13,14 +13,16 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { after } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { untilWith } from '../support/until.ts';
 
+const test = testInThirds();
 const until = untilWith({ withinMs: 60_000, everyMs: 50 });
 const cwd = mkdtempSync(join(tmpdir(), 'holdfast-auto-backups-'));
 after(() => rmSync(cwd, { recursive: true }));

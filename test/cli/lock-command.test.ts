@@ -2,16 +2,17 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { separateCommand } from '../../src/cli/command-words.ts';
 import { statOf } from '../../src/cli/locks/locked-processes.ts';
 import { createProgram } from '../../src/cli/program.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { until } from '../support/until.ts';
 import { oneNode } from './one-node.ts';
 import type { RunningCli } from './run-cli.ts';
 
+const test = testInThirds();
 const node = oneNode();
 const SCRIPT = spawnSync('script', ['--version'], { encoding: 'utf8' });
 const NO_TERMINAL = SCRIPT.stdout?.includes('util-linux') ? false : 'it takes util-linux';

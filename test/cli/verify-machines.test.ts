@@ -1,12 +1,14 @@
 /** Replicas whose keys are the same, and whose state machines beside the registry differ. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { connect, defineStateMachine, StateMap } from '../../src/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { until } from '../support/until.ts';
 import { runCli } from './run-cli.ts';
 import { SETTINGS, startCluster } from '../embed/support/cluster.ts';
 import { Cluster, edited, emitting, ordersWith, right } from '../embed/support/orders.ts';
 import { Service } from '../embed/support/replicas.ts';
+
+const test = testInThirds();
 
 /** A large order gets its date from the node's clock, where the samples of a digest miss it. */
 function ordersAt(now: () => number) {

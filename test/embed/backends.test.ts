@@ -3,15 +3,18 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test, type TestContext } from 'node:test';
+import type { TestContext } from 'node:test';
 import v8 from 'node:v8';
 import { RegistryClient } from '../../src/client/registry-client.ts';
 import { Holdfast, type HoldfastNode, type HoldfastService } from '../../src/index.ts';
 import type { ServiceOptions } from '../../src/index.ts';
 import { freeAddresses } from '../support/ports.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { startCluster } from './support/cluster.ts';
 import { withInit } from './support/init.ts';
 import { nodeWorker } from './support/thread-parts.ts';
+
+const test = testInThirds();
 
 type Handle = HoldfastNode | HoldfastService;
 

@@ -3,15 +3,17 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { describe, test, type TestContext } from 'node:test';
+import { describe, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { catalogOf, type DirectoryStorage } from '../../src/backups/index.ts';
 import { FileLogStore, Holdfast, restoreBackup } from '../../src/index.ts';
 import type { HoldfastError, ServiceOptions } from '../../src/index.ts';
 import { freeAddresses, freeRange } from '../support/ports.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { site, until } from './backup-site.ts';
 
+const test = testInThirds();
 const ENTRY = new URL('../../src/index.js', import.meta.url).href;
 const SECRET = '3f9a1c7e5b2d8f406a1e9c3b7d5f2a80';
 const COUNT = `import('${ENTRY}').then(async ({ Holdfast }) => {

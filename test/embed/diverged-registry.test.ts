@@ -1,11 +1,13 @@
 /** What a node serves after a machine has diverged on it. */
 import assert from 'node:assert/strict';
-import { describe, test } from 'node:test';
+import { describe } from 'node:test';
 import { connect, inspectBackup, type HoldfastError, type Registry } from '../../src/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { until } from '../support/until.ts';
 import { Cluster, edited, emitting, right } from './support/orders.ts';
 import { Service } from './support/replicas.ts';
 
+const test = testInThirds();
 const SOON = { timeout: '1500ms' } as const;
 
 const tokenFrom = (registry: Registry): Promise<number> =>

@@ -3,14 +3,16 @@ import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, test, type TestContext } from 'node:test';
+import { describe, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { isLookalike, type BackupStorage } from '../../src/backups/index.ts';
 import { FileLogStore, Holdfast, type ServiceOptions } from '../../src/index.ts';
 import { freeAddresses, freeRange } from '../support/ports.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { site, until } from './backup-site.ts';
 
+const test = testInThirds();
 const ENTRY = new URL('../../src/index.js', import.meta.url).href;
 const away = (): never => {
   throw new Error('the storage is away');

@@ -3,14 +3,16 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, test, type TestContext } from 'node:test';
+import { describe, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { Holdfast } from '../../src/index.ts';
 import { freeRange } from '../support/ports.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { site, until } from './backup-site.ts';
 import { Program } from './support/signalled-program.ts';
 
+const test = testInThirds();
 const STORAGE = new URL('../../src/backups/index.js', import.meta.url).href;
 const ADVICE = /waits: .*`holdfast (snapshot revert \S+)`/;
 

@@ -3,15 +3,17 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, test } from 'node:test';
+import { describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FileLogStore, type HoldfastNode } from '../../src/index.ts';
 import { formatMetrics } from '../../src/metrics/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { Cluster, edited, ordersWith, random, right, type Orders } from './support/orders.ts';
 import { Service } from './support/replicas.ts';
 
+const test = testInThirds();
 const REMEDY = /Give all nodes the same deterministic code .* give the change a `version`/;
 
 const commandsOf = (node: HoldfastNode): number =>

@@ -1,14 +1,16 @@
 /** Deploys of an edit without `version`, and their rollbacks, while commands arrive. */
 import assert from 'node:assert/strict';
-import { describe, test } from 'node:test';
+import { describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { handOverLateMs } from '../../src/base/index.ts';
 import { connect, type HoldfastNode } from '../../src/index.ts';
 import { formatMetrics } from '../../src/metrics/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { until } from '../support/until.ts';
 import { Cluster, edited, emitting, right, type Orders } from './support/orders.ts';
 import { Service } from './support/replicas.ts';
 
+const test = testInThirds();
 const SLOW = { timeout: '30s' } as const;
 const HAND_OVER_MS = 20_000;
 

@@ -1,10 +1,12 @@
 /** Every example does what its page says, and is started as the page says. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
-import { test } from 'node:test';
 import { withoutTimingWarnings } from '../docs/timing-warnings.ts';
 import { freePorts } from '../support/ports.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { runExample, type ExampleRun } from './run-example.ts';
+
+const test = testInThirds();
 
 interface Expectation {
   readonly args: readonly string[];

@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { after } from 'node:test';
 import { simulate, type ClusterTest, type RunsResult } from '../../jepsen-lite/index.ts';
 import { defineStateMachine, type NamedMachine } from '../../src/index.ts';
 import type { MachineSource } from '../../src/server/lifecycle/machine-options.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { stockTest } from './support/stock-test.ts';
 
+const test = testInThirds();
 const save = mkdtempSync(join(tmpdir(), 'holdfast-causes-'));
 after(() => rmSync(save, { recursive: true, force: true }));
 const choice = { seeds: '7', time: '500ms', nodes: 3, clients: 1, shrink: 0, save } as const;

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { RunRecord } from '../../jepsen-lite/index.ts';
 import { causeText } from '../../jepsen-lite/explain/cause-text.ts';
@@ -17,8 +16,10 @@ import { simulate } from '../../jepsen-lite/index.ts';
 import { loadMachineTest, type MachineTest } from '../../jepsen-lite/user/machine-test.ts';
 import { defineStateMachine, ofType } from '../../src/index.ts';
 import type { AppliedCommand } from '../../src/node/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { sampleRecord } from './support/sample-record.ts';
 
+const test = testInThirds();
 const fileOf = (name: string): string =>
   fileURLToPath(new URL(`./support/planted/${name}.js`, import.meta.url));
 

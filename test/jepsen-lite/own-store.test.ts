@@ -4,10 +4,12 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { after } from 'node:test';
+import { testInThirds } from '../support/thirds.ts';
 import { lacks } from '../support/tools.ts';
 import { MAIN } from './support/run-jepsen-lite.ts';
 
+const test = testInThirds();
 const COMPILES = { skip: lacks('a C compiler for Linux') };
 
 const INDEX = new URL('../../src/index.js', import.meta.url).href;

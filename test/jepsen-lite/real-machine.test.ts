@@ -1,6 +1,5 @@
 /** Real processes with a user's own state machine. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { RpcCall } from '../../jepsen-lite/real/own-machine/node-rpc.ts';
 import { RpcClient } from '../../jepsen-lite/real/own-machine/rpc-client.ts';
@@ -12,9 +11,11 @@ import {
   workloadOf,
   type MachineTest,
 } from '../../jepsen-lite/user/machine-test.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 import upgraded from './support/upgraded-test.ts';
 
+const test = testInThirds();
 const BROKEN = fileURLToPath(new URL('./support/broken-queue.js', import.meta.url));
 
 test('[REAL-400] a state machine that depends on its local clock is found', async () => {

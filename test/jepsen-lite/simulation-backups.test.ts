@@ -1,10 +1,11 @@
 /** Replicas with automatic backups in the simulator: each story, and seeds with rare timings. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { runBackups } from '../../jepsen-lite/replicas/backups/run.ts';
 import type { ReplicaRunResult } from '../../jepsen-lite/replicas/run.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
+const test = testInThirds();
 const SITUATIONS = [
   'restored',
   'restoredFinal',

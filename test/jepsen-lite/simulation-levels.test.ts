@@ -1,6 +1,5 @@
 /** Simulated clusters whose nodes are upgraded one by one, until the level rises. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { levelFor } from '../../src/base/index.ts';
 import type { Fault, UpgradeFault } from '../../jepsen-lite/faults/fault.ts';
 import { drawUpgrades } from '../../jepsen-lite/faults/upgrades.ts';
@@ -15,7 +14,9 @@ import { Sometimes } from '../../jepsen-lite/simulation/sometimes.ts';
 import { StateSafety } from '../../jepsen-lite/simulation/state-safety.ts';
 import { Violations } from '../../jepsen-lite/simulation/violations.ts';
 import type { Membership } from '../../src/raft/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 
+const test = testInThirds();
 const SEED = 5;
 const NODES = ['n1', 'n2', 'n3'];
 const RAISE: Fault = { type: 'raiseLevel', atMs: 1_200, forMs: 0 };

@@ -1,11 +1,13 @@
 /** The workloads `lookups` and `lead` pass under faults, and their checkers find wrong results. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { lead } from '../../jepsen-lite/checkers/lead.ts';
 import { lookups } from '../../jepsen-lite/checkers/lookups.ts';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
+import { testInThirds } from '../support/thirds.ts';
+
+const test = testInThirds();
 
 async function historyOf(workload: string): Promise<readonly Operation[]> {
   const overrides = { workload, nodes: 3, clients: 3, faultsMs: 1_500 };

@@ -1,9 +1,11 @@
 /** A simulated cluster whose memory for the state becomes full. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import type { Fault } from '../../jepsen-lite/faults/fault.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
+import { testInThirds } from '../support/thirds.ts';
+
+const test = testInThirds();
 
 test('[JEPSEN-301] a full state rejects writes, and takes them once keys are deleted', async () => {
   const faults: Fault[] = [{ type: 'fullMemory', atMs: 100, forMs: 4_000 }];

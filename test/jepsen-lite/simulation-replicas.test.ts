@@ -1,10 +1,11 @@
 /** Identical replicas in the simulator: random runs, and the situations that have shown bugs. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { runReplicas, type ReplicaRunResult } from '../../jepsen-lite/replicas/run.ts';
 import type { Change, Scenario } from '../../jepsen-lite/replicas/scenario.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
+const test = testInThirds();
 const isLong = process.env['HOLDFAST_LONG'] !== undefined;
 const skip = !isLong;
 const isQuick = process.env['TEST_QUICK'] === '1';

@@ -3,10 +3,12 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { after } from 'node:test';
 import { simulate, type SimulateClusterOptions } from '../../jepsen-lite/index.ts';
 import { defineStateMachine, type CommandContext } from '../../src/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 
+const test = testInThirds();
 const save = mkdtempSync(join(tmpdir(), 'holdfast-coverage-'));
 after(() => rmSync(save, { recursive: true, force: true }));
 

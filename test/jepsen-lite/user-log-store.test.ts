@@ -3,11 +3,13 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { after, test } from 'node:test';
+import { after } from 'node:test';
 import { testLogStoreUnderFaults } from 'holdfast/jepsen-lite';
 import { JournalLogStore } from '../../examples/swap-the-store/journal-log-store.ts';
 import type { LogStore, WriteBatch } from '../../src/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 
+const test = testInThirds();
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-user-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { after } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { simulate, type SimulateClusterOptions } from '../../jepsen-lite/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 import { stockTest } from './support/stock-test.ts';
 
+const test = testInThirds();
 const FILE = fileURLToPath(new URL('./support/stock-test.js', import.meta.url));
 const save = mkdtempSync(join(tmpdir(), 'holdfast-machines-'));
 after(() => rmSync(save, { recursive: true, force: true }));

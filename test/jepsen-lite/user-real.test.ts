@@ -3,10 +3,12 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { after, test } from 'node:test';
+import { after } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { readHistory, runReal } from '../../jepsen-lite/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 
+const test = testInThirds();
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-run-real-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -3,13 +3,15 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { after } from 'node:test';
 import { simulate } from '../../jepsen-lite/index.ts';
 import type { MachineClient, Operation, RunsResult } from '../../jepsen-lite/index.ts';
 import { realWarningsOf } from '../../jepsen-lite/user/own-test.ts';
 import type { StateMachine } from '../../src/index.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { bytesOf, Counters, valueOf } from './support/counters.ts';
 
+const test = testInThirds();
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-user-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -8,6 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { messageOf } from '../../src/base/index.ts';
 import { testLogStore } from '../../src/log-store/conformance/index.ts';
 import { skipFileWithout } from '../support/tools.ts';
+import { thirdOf } from '../support/thirds.ts';
 import { mutants, referenceSource } from './mutants/mutate.ts';
 
 skipFileWithout('a C compiler for Linux');
@@ -91,7 +92,7 @@ describe('[LOG-22] mutants of the reference store', { concurrency: 4 }, () => {
     assert.notEqual(source, referenceSource());
     await (await suiteFor(source))(CASES['power cut'])();
   });
-  for (const { name, source } of mutants()) {
+  for (const { name, source } of thirdOf(mutants())) {
     test(name, async () => {
       const verdict = table.get(name) ?? 'a row in the table';
       assert.equal(await killerOf(source), /^survives: .{40}/.test(verdict) ? undefined : verdict);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import { inThird, thirdOf, THIRDS } from '../support/thirds.ts';
+import { inThird, testInThirds, thirdOf, THIRDS } from '../support/thirds.ts';
 
 const RUNS_OF_CI = [[], ['--long', '--real'], ['--long', '--simulated'], ['--extremes']];
 
@@ -39,4 +39,17 @@ test('each scenario belongs to one third, and all run without a choice', () => {
     assert.deepEqual(running, [own, '']);
   }
   assert.throws(() => withThird(4, () => thirdOf(scenarios)), /set it to 1, 2 or 3/);
+});
+
+function runningTests(): string {
+  let names = '';
+  const one = testInThirds((name, { skip }) => skip || (names += name));
+  for (const name of 'abcd') one(name, () => undefined);
+  one('e', { skip: 'it lacks a tool' }, () => undefined);
+  return names;
+}
+
+test('a file that divides its tests runs each in one third, unless the test itself skips', () => {
+  const chosen = [...THIRDS, ''].map((third) => withThird(third, runningTests));
+  assert.deepEqual(chosen, ['ad', 'b', 'c', 'abcd']);
 });

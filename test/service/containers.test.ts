@@ -3,10 +3,12 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { describe, test } from 'node:test';
+import { describe } from 'node:test';
 import { holderFolder, holderSocket } from '../../src/log-store/lock/holder-file.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { prints, Project, type Child } from './one-machine/project.ts';
 
+const test = testInThirds();
 const PROGRAM = resolve('test/service/one-machine/counter.mjs');
 const HOLDFAST = resolve('bin/holdfast.js');
 const SECRET = 'a secret of the tests with 32 characters or more';

@@ -4,11 +4,13 @@ import { once } from 'node:events';
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
-import { describe, test } from 'node:test';
+import { describe } from 'node:test';
 import { runInit } from '../support/init.ts';
 import { freeAddresses } from '../support/ports.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { prints, Project, until, type Child } from './one-machine/project.ts';
 
+const test = testInThirds();
 const HOLDFAST = resolve('bin/holdfast.js');
 const SECRET = 'a secret of the tests with 32 characters or more';
 /** Its argument has options in JSON. */

@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { testInThirds } from '../support/thirds.ts';
 import { Project, until, type Child } from './one-machine/project.ts';
 
+const test = testInThirds();
 const isFull = process.env['HOLDFAST_LONG'] === '1' && process.env['TEST_QUICK'] !== '1';
 const HOLDFAST = resolve('bin/holdfast.js');
 const SECRET = 'a secret of the tests with 32 characters or more';

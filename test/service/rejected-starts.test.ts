@@ -10,11 +10,13 @@ import {
   truncateSync,
 } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { describe, test } from 'node:test';
+import { describe } from 'node:test';
 import { FileLogStore, restoreBackup } from '../../src/index.ts';
 import { freeAddresses } from '../support/ports.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { prints, Project, type Child } from './one-machine/project.ts';
 
+const test = testInThirds();
 const SECRET = 'a secret of the tests with 32 characters or more';
 const IMPORTS = `import { FileLogStore, Holdfast } from '${import.meta.resolve('holdfast')}';
   import { SqliteLogStore } from '${import.meta.resolve('holdfast/adapters/sqlite')}';`;

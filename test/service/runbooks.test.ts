@@ -1,10 +1,11 @@
 /** The runbooks' steps, on the processes of a service. */
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
-import { test } from 'node:test';
 import { freeAddresses } from '../support/ports.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { Project, until, type Child } from './one-machine/project.ts';
 
+const test = testInThirds();
 const HOLDFAST = resolve('bin/holdfast.js');
 /** Proposes each line of its input. */
 const PROGRAM = `import { createInterface } from 'node:readline';

@@ -5,12 +5,14 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, test, type TestContext } from 'node:test';
+import { describe, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runInit } from '../support/init.ts';
 import { freeAddresses } from '../support/ports.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { untilWith } from '../support/until.ts';
 
+const test = testInThirds();
 const until = untilWith({ withinMs: 90_000 });
 const SECRET = { HOLDFAST_DISCOVER: 'local', HOLDFAST_SECRET: 's'.repeat(32) };
 /** Production may begin in the project's folder. */

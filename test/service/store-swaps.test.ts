@@ -1,14 +1,15 @@
 /** Real processes of a service change their store. */
 import assert from 'node:assert/strict';
 import { join, resolve } from 'node:path';
-import { test } from 'node:test';
 import { connect } from '../../src/index.ts';
 import { storeKindsIn } from '../../src/log-store/data-directory.ts';
 import { IS_FULL } from '../support/forms.ts';
 import { freeAddresses } from '../support/ports.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { Project, until } from './one-machine/project.ts';
 import { TOUR } from './stores/directory.ts';
 
+const test = testInThirds();
 const SHOP = resolve('test/service/stores/shop.mjs');
 const HOLDFAST = resolve('bin/holdfast.js');
 const IMPORT = `import { FileLogStore, Holdfast } from '${import.meta.resolve('holdfast')}';`;

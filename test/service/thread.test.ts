@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test, type TestContext } from 'node:test';
+import type { TestContext } from 'node:test';
 import type { Worker } from 'node:worker_threads';
 import { S3Client } from '@aws-sdk/client-s3';
 import { s3Storage } from '../../adapters/s3/index.ts';
@@ -17,8 +17,10 @@ import { connect, defineStateMachine, FileLogStore, Holdfast, ofType } from '../
 import type { HoldfastService, ServiceOptions } from '../../src/index.ts';
 import { runInit } from '../support/init.ts';
 import { freeAddresses } from '../support/ports.ts';
+import { testInThirds } from '../support/thirds.ts';
 import { Project, prints, until } from './one-machine/project.ts';
 
+const test = testInThirds();
 const ENTRY = new URL('../../src/index.js', import.meta.url).href;
 const SECRET = '3f9a1c7e5b2d8f406a1e9c3b7d5f2a80';
 const PRELUDE = `import { Holdfast } from '${ENTRY}';

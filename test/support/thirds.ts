@@ -2,6 +2,7 @@
  * Slow scenarios take turns in CI. `TEST_THIRD` chooses the third that runs: 1, 2 or 3. Without it,
  * all scenarios run.
  */
+import { test, type TestContext, type TestOptions } from 'node:test';
 
 export type Third = 1 | 2 | 3;
 
@@ -27,4 +28,22 @@ export function thirdOf<T>(scenarios: readonly T[]): T[] {
 /** The options of a single slow test that belongs to this third. */
 export function inThird(third: Third): { readonly skip: string | false } {
   return { skip: !runsThird(third) && `runs with TEST_THIRD=${third}` };
+}
+
+type Body = (t: TestContext) => unknown;
+type Test = (name: string, ...rest: [Body] | [TestOptions, Body]) => void;
+type AddTest = (
+  name: string,
+  options: TestOptions,
+  body: (t: TestContext) => Promise<void>,
+) => unknown;
+
+/** Returns a `test` for a file of slow, independent scenarios. They are divided as by `thirdOf`. */
+export function testInThirds(add: AddTest = test): Test {
+  let count = 0;
+  return (name, ...rest) => {
+    const [options, body] = rest.length === 1 ? [{}, rest[0]] : rest;
+    const { skip } = inThird(THIRDS[count++ % THIRDS.length]!);
+    void add(name, skip ? { ...options, skip } : options, async (t) => void (await body(t)));
+  };
 }
