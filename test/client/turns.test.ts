@@ -122,6 +122,18 @@ for (const [call, terms, fail] of [
   });
 }
 
+test('[LOCK-348] a holder is still known after many other locks', async () => {
+  const { time, registry, lock, unlock } = callers();
+  await time.until(lock('holder'));
+  for (let at = 0; at < 40; at++) {
+    await time.until(registry.lock(`other/${at}`));
+    await time.until(registry.unlock(`other/${at}`));
+  }
+  await time.until(failure(registry.lock('k', { try: true })));
+  await unlock();
+  assert.deepEqual(await time.until(registry.lockQueue('k')), []);
+});
+
 for (const terms of [{}, { limit: 2 }]) {
   test(`[LOCK-348] a helper may retry for its caller, with ${JSON.stringify(terms)}`, async () => {
     const { time, registry, lock, unlock } = callers();

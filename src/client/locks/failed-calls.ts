@@ -13,6 +13,7 @@ const MAX_NAMES = 16;
 export interface LockCall {
   readonly client: symbol;
   readonly name: ByteString;
+  phase: 'pending' | 'settled';
   /** The token that this call has got, or else an earlier one of its context. */
   token: number | undefined;
   /** The tokens that other callers of the client held when this call failed. */
@@ -23,28 +24,49 @@ const context = new AsyncLocalStorage<readonly LockCall[]>();
 
 export class FailedCalls {
   readonly #client = Symbol('client');
+  readonly #holdsOf: (name: ByteString) => readonly LockRef[];
+
+  /** @param holdsOf returns the holds that `unlock(name)` could end */
+  constructor(holdsOf: (name: ByteString) => readonly LockRef[]) {
+    this.#holdsOf = holdsOf;
+  }
 
   /** Must run before the call's first `await`, so that the caller's context gets it. */
   begin(name: ByteString): LockCall {
-    const calls = context.getStore() ?? [];
     const earlier = this.#latest(name);
-    const call = { client: this.#client, name, token: earlier?.token, blockers: undefined };
-    const replaced = earlier === undefined ? calls.length - MAX_NAMES : calls.indexOf(earlier);
-    context.enterWith(replaced < 0 ? [...calls, call] : [...calls.toSpliced(replaced, 1), call]);
+    const call: LockCall = {
+      client: this.#client,
+      name,
+      phase: 'pending',
+      token: earlier?.token,
+      blockers: undefined,
+    };
+    const kept = context.getStore()?.filter((one) => one !== earlier && !this.#isOver(one)) ?? [];
+    if (kept.push(call) > MAX_NAMES) kept.shift();
+    context.enterWith(kept);
     return call;
   }
 
-  /** @param holds those that `unlock(name)` could end */
-  fail(call: LockCall, holds: readonly LockRef[]): void {
-    const tokens = new Set(holds.map(({ token }) => token));
+  succeed(call: LockCall, token: number | undefined): void {
+    call.phase = 'settled';
+    call.token = token;
+  }
+
+  fail(call: LockCall): void {
+    call.phase = 'settled';
+    const tokens = new Set(this.#holdsOf(call.name).map(({ token }) => token));
     // A holder whose second call has failed must still unlock.
     if (call.token === undefined || !tokens.has(call.token)) call.blockers = tokens;
   }
 
-  /** Whether the latest call of the current context has failed while others had all these holds. */
-  wasBlockedBy(name: ByteString, holds: readonly LockRef[]): boolean {
+  /** Whether the latest call of the current context has failed while others had all its holds. */
+  wasBlocked(name: ByteString): boolean {
     const blockers = this.#latest(name)?.blockers;
-    return blockers !== undefined && holds.every(({ token }) => blockers.has(token));
+    return blockers !== undefined && this.#holdsOf(name).every(({ token }) => blockers.has(token));
+  }
+
+  #isOver({ client, name, phase }: LockCall): boolean {
+    return client === this.#client && phase === 'settled' && this.#holdsOf(name).length === 0;
   }
 
   #latest(name: ByteString): LockCall | undefined {

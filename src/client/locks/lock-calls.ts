@@ -75,29 +75,38 @@ export class LockCalls {
   async lock(name: Key, options: LockOptions): Promise<Lock> {
     knownOptions('lock', options);
     const key = encodeKey(name, 'name');
-    const take = (): Promise<Hold> => this.#lock(key, options);
-    return await (options.session === undefined ? this.#ownHolds.track(key, take) : take());
-  }
-
-  async #lock(key: ByteString, options: LockOptions): Promise<Hold> {
+    if (options.session !== undefined) return await this.#lockInSession(key, options);
     const origin = this.#warnings.origin();
-    const request = lockRequest(this.#calls, options);
-    const nested = this.#nesting.check([key], request);
-    if (nested !== undefined) await nested;
-    if (options.session !== undefined) return await this.#lockIn(key, request, origin);
     const { functions } = this.#calls;
+    const { failed } = this.#ownHolds;
+    const call = failed.begin(key);
     const waiting = functions.beginWait();
     try {
+      const request = lockRequest(this.#calls, options);
+      const nested = this.#nesting.check([key], request);
+      if (nested !== undefined) await nested;
       const hold = await this.#lockAlone(key, request, origin);
       if (!this.#mayBegin(waiting, origin)) {
         await this.#giveUp([hold]);
         throw registryClosed();
       }
       if (hold.lossError === undefined) this.#countUntilOver(hold);
+      failed.succeed(call, hold.token);
       return hold;
+    } catch (error) {
+      failed.fail(call);
+      throw error;
     } finally {
       functions.endWait(waiting);
     }
+  }
+
+  async #lockInSession(key: ByteString, options: LockOptions): Promise<Hold> {
+    const origin = this.#warnings.origin();
+    const request = lockRequest(this.#calls, options);
+    const nested = this.#nesting.check([key], request);
+    if (nested !== undefined) await nested;
+    return await this.#lockIn(key, request, origin);
   }
 
   /** Takes a lock in the session of the request's options, or else in the registry's own. */
@@ -385,10 +394,7 @@ export class LockCalls {
     const send = (fenced: PutCommand): Promise<Applied> =>
       this.#attempt(command.key, ref, deadline, (one) => one.put(fenced, deadline, !ref));
     // Nobody has a fence while the turn is free.
-    if (ref === undefined) {
-      const { key } = command;
-      return this.#ownHolds.track(key, () => this.#locks.turns.tryNow(key, () => send(command)));
-    }
+    if (ref === undefined) return this.#ownHolds.put(command.key, () => send(command));
     const fenced = this.fences.ofKey(command, ref);
     if (fenced instanceof Promise) return fenced;
     return send(fenced).catch((error: unknown) => this.fences.rejected(fenced, ref, error));

@@ -7,32 +7,29 @@ import { registryClosed } from '../link/errors.ts';
 import { textOf } from '../values/records.ts';
 import { isFenced } from './entry.ts';
 import { FailedCalls } from './failed-calls.ts';
-import { Hold } from './hold.ts';
+import type { Hold } from './hold.ts';
 import { isOver } from './lock-errors.ts';
 import type { Caller, EntryDriver, Locks } from './locks.ts';
 
 export class OwnHolds {
+  readonly failed: FailedCalls = new FailedCalls((name) => this.#holds(name));
   readonly #locks: Locks;
   /** The holds of `lock` that several callers can have at once. Each has a session of its own. */
   readonly #shares = new Map<ByteString, Set<Hold>>();
-  readonly #failed = new FailedCalls();
 
   constructor(locks: Locks) {
     this.#locks = locks;
   }
 
-  /**
-   * Runs a call whose hold `unlock(name)` may end. It must precede the caller's first `await`.
-   * @param take resolves to the hold, or to anything else if that is the turn
-   */
-  async track<T>(name: ByteString, take: () => Promise<T>): Promise<T> {
-    const call = this.#failed.begin(name);
+  /** Runs a put that takes the turn. It must precede the caller's first `await`. */
+  async put<T>(name: ByteString, send: () => Promise<T>): Promise<T> {
+    const call = this.failed.begin(name);
     try {
-      const result = await take();
-      call.token = (result instanceof Hold ? result : this.#turn(name))?.token;
+      const result = await this.#locks.turns.tryNow(name, send);
+      this.failed.succeed(call, this.#turn(name)?.token);
       return result;
     } catch (error) {
-      this.#failed.fail(call, this.#holds(name));
+      this.failed.fail(call);
       throw error;
     }
   }
@@ -50,7 +47,7 @@ export class OwnHolds {
   async end(name: ByteString, unlock: (lock: LockRef) => Promise<void>): Promise<void> {
     const shares = [...(this.#shares.get(name) ?? [])];
     const lock = this.#find(name, shares);
-    if (this.#failed.wasBlockedBy(name, this.#holds(name))) throw heldByAnother(name);
+    if (this.failed.wasBlocked(name)) throw heldByAnother(name);
     const share = shares.find((one) => one === lock);
     const loss = share?.lossError;
     if (shares.length > 1) share?.abort(endedByName(share));
@@ -79,8 +76,11 @@ export class OwnHolds {
   }
 
   #holds(name: ByteString): LockRef[] {
+    const shares = this.#shares.get(name);
+    const holds: LockRef[] = shares === undefined ? [] : [...shares];
     const turn = this.#turn(name);
-    return [...(this.#shares.get(name) ?? []), ...(turn === undefined ? [] : [turn])];
+    if (turn !== undefined) holds.push(turn);
+    return holds;
   }
 
   /** Lost holds count, also those of former sessions, since their end passes the turn on. */
