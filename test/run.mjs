@@ -91,7 +91,7 @@ const UNTRACKED_AREAS =
 /** So does a file that measures the heap, counts its process's listeners, or replaces a global. */
 const USES_PROCESS = new RegExp(
   String.raw`--expose-gc|collected-stores|process\.listenerCount|Reflect\.set\(dns|` +
-    String.raw`queryObjects|support/flood|LOAD-12`,
+    String.raw`queryObjects|LOAD-12`,
 );
 /** The time limits of one process: several times what the slowest takes on two busy cores. */
 const LIMIT_S = 10 * 60;

@@ -57,4 +57,13 @@ export const callMutants: readonly Mutant[] = [
     nodes: 3,
     extras: ['frozenLeaders'],
   },
+  {
+    id: 'unbounded-backlog',
+    breaks: 'a leader logs all commands of its clients, although it cannot apply them in time',
+    foundBy: 'overload',
+    file: 'src/node/calls/backlog.js',
+    text: 'isCalm && this.#fitting(queued) === queued.length',
+    replacement: 'true',
+    workload: 'overload',
+  },
 ];

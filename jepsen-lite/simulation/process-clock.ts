@@ -86,6 +86,7 @@ export class SimulatedProcess implements Environment {
   #asleepSinceMs: number | undefined = undefined;
   #busyLoop: BusyLoop | undefined = undefined;
   #over = false;
+  #workedUntil = 0;
   #waiting: (() => void)[] = [];
   /** The process is paused, and its events wait, until this time. */
   stalledUntil = 0;
@@ -131,7 +132,7 @@ export class SimulatedProcess implements Environment {
   }
 
   now(): number {
-    return this.#machine.now();
+    return this.#machine.now() + Math.max(0, this.#workedUntil - this.#world.now);
   }
 
   /** The platform's monotonic clock, which excludes time spent asleep. */
@@ -195,6 +196,12 @@ export class SimulatedProcess implements Environment {
   pause(untilMs: number, asleep: boolean): void {
     this.stalledUntil = Math.max(this.stalledUntil, untilMs);
     if (asleep) this.#asleepSinceMs ??= this.clock.now();
+  }
+
+  /** Blocks the process for the time of some work. Its `now` advances at once. */
+  work(ms: number): void {
+    this.#workedUntil = Math.max(this.#world.now, this.stalledUntil) + ms;
+    this.pause(this.#workedUntil, false);
   }
 
   /**

@@ -11,6 +11,7 @@ import { drawConfiguration, type Configuration, type RunOverrides } from './conf
 import { DialingTrial } from './dialing/trial.ts';
 import { tryEditedCode } from './edited-code-trial.ts';
 import { faultsOf } from './fault-plan.ts';
+import { tryFlood } from './flood-trial.ts';
 import { FaultInjector } from './injector.ts';
 import { Healing } from './healing.ts';
 import { HolderPauses } from './holder-pauses.ts';
@@ -206,6 +207,7 @@ class SimulationRun {
       await new RestartTrial(this.#cluster, this.#clients).run();
       await this.#operator.restores.run(this.#useRestored);
       for (const { workload } of this.#workloads) {
+        if (workload.endsInFlood === true) await tryFlood(this.#cluster);
         if (workload.editedCode === undefined) continue;
         await tryEditedCode(this.#cluster, this.#clients, workload.editedCode);
       }

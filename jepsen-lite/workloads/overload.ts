@@ -1,6 +1,7 @@
 /**
  * Bursts of puts and locks that exceed a client's windows, with too little time for all of them.
  * Each call adds an element to a set, so a read shows whether a rejected one has taken effect.
+ * `simulation/flood-trial.ts` then checks the rate under many clients.
  */
 import { set } from '../checkers/set.ts';
 import { REQUEST_WINDOW, SESSION_WINDOW } from '../../src/client/calls/call-window.ts';
@@ -40,8 +41,9 @@ export const overloadWorkload: CreateWorkload = (first = 0) => {
 
   return {
     name: 'overload',
-    promise: 'a call that is rejected under overload has no effect',
+    promise: 'a rejected call has no effect, and a cluster that many clients flood keeps its rate',
     checkers: [set],
+    endsInFlood: true,
     async run(context, client) {
       for (let round = 0; !context.stopped(); round++) {
         await add(context, 1 << MAX_TIMEOUT_BITS);

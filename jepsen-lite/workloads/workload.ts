@@ -122,6 +122,8 @@ export interface Workload {
   readonly program?: NodeProgram;
   /** At the end of a simulated run one node is restarted with this code. */
   readonly editedCode?: EditedCode;
+  /** Whether a simulated run ends with many clients that flood a new cluster. */
+  readonly endsInFlood?: true;
   /**
    * The number of successful writes, if the workload can count them better than the history shows.
    */

@@ -1,7 +1,7 @@
 /** Many clients that overload one leader together. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Flood } from './support/flood.ts';
+import { Flood } from '../../jepsen-lite/simulation/flood.ts';
 
 const COMMAND_MS = 2;
 const CAPACITY = 1_000 / COMMAND_MS;
@@ -13,7 +13,7 @@ for (const [nodes, clients, times] of [
   [3, 32, 5],
 ] as const) {
   test(`[LOAD-11] ${nodes} nodes keep their rate at ${times} times from ${clients}`, async () => {
-    const flood = new Flood(nodes, COMMAND_MS);
+    const flood = new Flood(1, nodes, COMMAND_MS);
     await flood.start(clients);
     const { registry } = flood.network.addBeside('holder', ['n1']);
     const locking = registry.acquire('held');
@@ -34,14 +34,14 @@ for (const [nodes, clients, times] of [
 }
 
 test('[LOAD-11] a burst from many clients that fits into their timeouts succeeds', async () => {
-  const flood = new Flood(1, 0.4);
+  const flood = new Flood(1, 1, 0.4);
   await flood.start(8);
   await flood.burst(9_000);
   assert.deepEqual(flood.tally, { served: 9_000, unknown: 0, rejected: 0 });
 });
 
 test('[LOAD-11] commands that followers forward count too', async () => {
-  const flood = new Flood(3, COMMAND_MS);
+  const flood = new Flood(1, 3, COMMAND_MS);
   await flood.start(9, true);
   await flood.run(10 * CAPACITY, FLOOD_MS / 2);
   const rate = await flood.run(10 * CAPACITY, FLOOD_MS);

@@ -6,7 +6,7 @@ import { rejectedCalls } from '../../src/client/calls/work-metrics.ts';
 import { IS_FULL } from '../support/forms.ts';
 
 for (const seed of IS_FULL ? [1, 2, 3, 4] : [1]) {
-  test(`[LOAD-1] no rejected call takes effect under faults, seed ${seed}`, async () => {
+  test(`[LOAD-1] [LOAD-11] the workload overload passes under faults, seed ${seed}`, async () => {
     const before = rejectedCalls.value;
     const overrides = { workload: 'overload', faultsMs: 8_000 } as const;
     const { record } = await runSimulation({ seed, overrides });

@@ -1,17 +1,15 @@
 /** Many real clients that flood a simulated cluster, whose state machine is slow. */
-import { ClientNetwork } from '../../../jepsen-lite/simulation/client-network.ts';
-import { SimulatedCluster } from '../../../jepsen-lite/simulation/cluster.ts';
-import { drawConfiguration } from '../../../jepsen-lite/simulation/configuration.ts';
-import { ObservedMachine } from '../../../jepsen-lite/simulation/observed-machine.ts';
-import { defineStateMachine, type HoldfastError } from '../../../src/index.ts';
-import { countCommands } from '../../../src/registry/schema/codec/command.ts';
-
-// A simulated node otherwise counts a client's batch as one command.
-Object.assign(ObservedMachine.prototype, { countJoined: countCommands });
+import type { HoldfastError } from '../../src/base/index.ts';
+import { defineStateMachine } from '../../src/machine/index.ts';
+import { countCommands } from '../../src/registry/schema/codec/command.ts';
+import type { Machines } from '../../src/server/lifecycle/machine-options.ts';
+import { ClientNetwork } from './client-network.ts';
+import { SimulatedCluster } from './cluster.ts';
+import { drawConfiguration } from './configuration.ts';
 
 const STEP_MS = 10;
 const ANY = {
-  '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
+  '~standard': { version: 1, vendor: 'jepsen-lite', validate: (value: unknown) => ({ value }) },
 } as const;
 
 export interface Tally {
@@ -43,8 +41,8 @@ export class Flood {
   #sent = 0;
 
   /** @param commandMs the time for which each command blocks a node */
-  constructor(nodes: number, commandMs: number) {
-    const drawn = drawConfiguration(1, { workload: 'register', nodes, clients: 0, extras: [] });
+  constructor(seed: number, nodes: number, commandMs: number) {
+    const drawn = drawConfiguration(seed, { workload: 'register', nodes, clients: 0, extras: [] });
     const disk = { minLatencyMs: 1, maxLatencyMs: 3, isSynchronous: false };
     const configuration = {
       ...drawn,
@@ -57,26 +55,24 @@ export class Flood {
       clockRates: [],
       newestLevels: undefined,
     };
-    const machinesOf = (id: string) => ({ tally: tallyMachine(() => this.#block(id, commandMs)) });
-    this.cluster = new SimulatedCluster(1, configuration, { machinesOf });
+    const machinesOf = (id: string): Machines => ({
+      tally: tallyMachine(() => this.cluster.at(id).node!.incarnation.work(commandMs)),
+    });
+    this.cluster = new SimulatedCluster(seed, configuration, { machinesOf });
     this.network = new ClientNetwork(this.cluster);
-  }
-
-  #block(id: string, forMs: number): void {
-    const { incarnation } = this.cluster.at(id).node!;
-    incarnation.pause(Math.max(this.cluster.world.now, incarnation.stalledUntil) + forMs, false);
   }
 
   /** @param isPinned whether each client uses one node, which may have to forward its calls */
   async start(clients: number, isPinned = false): Promise<void> {
     const { hosts, world } = this.cluster;
     const ids = [...hosts.keys()];
-    for (const id of ids) {
-      this.cluster.start(id);
-      // The node's clock advances while it works.
-      const { incarnation } = this.cluster.at(id).node!;
-      const now = incarnation.now.bind(incarnation);
-      incarnation.now = () => now() + Math.max(0, incarnation.stalledUntil - world.now);
+    for (const host of hosts.values()) {
+      const observers = this.cluster.observersOf(host);
+      host.observers = {
+        ...observers,
+        machine: { ...observers.machine, commandsIn: countCommands },
+      };
+      this.cluster.start(host.id);
     }
     await world.run(10_000);
     for (let i = 0; i < clients; i++) {
