@@ -11,8 +11,8 @@ export class KeyCount {
   /** The keys of all writes that this process has begun, and of those that have settled. */
   #begun = 0;
   #settled = 0;
-  /** The registry's last count, and `#settled` from just before it. */
-  #last = { count: 0, settled: 0 };
+  /** The registry's last count, and `#settled` and the time from just before it. */
+  #last = { count: 0, settled: 0, atMs: -Infinity };
   #refreshing: Promise<void> | undefined;
 
   constructor(registry: Registry, prefix: string) {
@@ -25,6 +25,11 @@ export class KeyCount {
     return this.#last.count + this.#begun - this.#last.settled;
   }
 
+  /** For how long the writes of other processes have not been counted. */
+  get ageMs(): number {
+    return performance.now() - this.#last.atMs;
+  }
+
   /** Concurrent callers share one read. */
   refresh(): Promise<void> {
     this.#refreshing ??= this.#read().finally(() => (this.#refreshing = undefined));
@@ -33,7 +38,8 @@ export class KeyCount {
 
   async #read(): Promise<void> {
     const settled = this.#settled;
-    this.#last = { count: await this.#registry.count({ prefix: this.#prefix }), settled };
+    const atMs = performance.now();
+    this.#last = { count: await this.#registry.count({ prefix: this.#prefix }), settled, atMs };
   }
 
   /** Counts the keys that a write creates, until the registry's count has them. */

@@ -36,6 +36,9 @@ const PART_BYTES = KIB;
 const MAX_PARTS = 512;
 /** From this share of `maxKeys` on, the store warns, and saves no empty session. */
 const WARNING_SHARE = 0.75;
+/** With room for so many keys, a recent count is good enough. That saves a login a round trip. */
+const AMPLE_KEYS = 2_500;
+const RECENT_MS = 100;
 /** A touch writes nothing while the session has this share of its TTL left. */
 const FRESH_SHARE = 0.99;
 
@@ -140,7 +143,8 @@ export class StoredSessions {
   }
 
   async #expire(id: string, stored: Stored, ttlMs: number): Promise<void> {
-    const keys = Array.from({ length: stored.partCount }, (_, at) => this.#keyOf(id, at));
+    const prefix = this.#prefixOf(id);
+    const keys = Array.from({ length: stored.partCount }, (_, at) => keyOf(prefix, at));
     await this.#registry
       .txn()
       .if(isUnchanged(stored))
@@ -171,18 +175,21 @@ export class StoredSessions {
     ttlMs: number,
     ...conditions: readonly Comparison[]
   ): Promise<number | undefined> {
+    const prefix = this.#prefixOf(id);
+    const options = { ttl: `${ttlMs}ms` } as const;
     const { succeeded, results } = await this.#registry
       .txn()
       .if(...conditions)
-      .then(op.deleteRange(this.#keyOf(id, parts.length), this.#keyOf(id, MAX_PARTS + 1)))
-      .then(...parts.map((part, at) => op.put(this.#keyOf(id, at), part, { ttl: `${ttlMs}ms` })))
+      .then(op.deleteRange(keyOf(prefix, parts.length), keyOf(prefix, MAX_PARTS + 1)))
+      .then(...parts.map((part, at) => op.put(keyOf(prefix, at), part, options)))
       .commit();
     return succeeded ? results[1]?.createRevision : undefined;
   }
 
   /** Resolves to whether the store is nearly full. Only then does it need the current bound. */
   async #refresh(): Promise<boolean> {
-    await this.#count.refresh();
+    const isAmple = this.#count.value + AMPLE_KEYS < this.#bound.maxKeys;
+    if (!isAmple || this.#count.ageMs > RECENT_MS) await this.#count.refresh();
     if (!this.#isNearlyFull) return false;
     await this.#bound.refresh(this.#count.value);
     return this.#isNearlyFull;
@@ -205,10 +212,10 @@ export class StoredSessions {
   #prefixOf(id: string): string {
     return `${this.#prefix}${keyPart(id)}/`;
   }
+}
 
-  #keyOf(id: string, part: number): string {
-    return this.#prefixOf(id) + String(part).padStart(3, '0');
-  }
+function keyOf(sessionPrefix: string, part: number): string {
+  return sessionPrefix + String(part).padStart(3, '0');
 }
 
 function isUnchanged({ first }: Stored): Comparison {

@@ -238,6 +238,23 @@ test('[FRAMEWORK-10] a flood displaces its own oldest sessions, and no login', a
   assert.equal(await node.registry.count(), 19);
 });
 
+test('[FRAMEWORK-10] logins share a count only while it is recent, and room is ample', async (t) => {
+  await using node = testService();
+  let nowMs = performance.now();
+  t.mock.method(performance, 'now', () => nowMs);
+  const { mock } = t.mock.method(node.registry, 'count');
+  const countsOf = async (store: ReturnType<typeof sessionsOf>, name: string) => {
+    mock.resetCalls();
+    for (const id of times(5, (at) => `${name}${at}`)) await store.set(id, login());
+    return mock.callCount();
+  };
+  const large = sessionsOf(node.registry, 10_000);
+  assert.equal(await countsOf(large, 'first'), 1);
+  nowMs += 101;
+  assert.equal(await countsOf(large, 'later'), 1);
+  assert.equal(await countsOf(sessionsOf(node.registry, 2_500), 'tight'), 5);
+});
+
 test('[FRAMEWORK-10] a store that is full of used sessions ends the idlest', async () => {
   await using node = testService();
   const sessions = sessionsOf(node.registry, 20);
