@@ -21,6 +21,8 @@ import { checkRuntimes } from './runtimes.mjs';
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const program = fileURLToPath(new URL('program', import.meta.url));
 const modules = join(checkout, 'node_modules');
+/** The command `holdfast` writes it when it runs. */
+const COMPILE_CACHE = join('dist', 'compile-cache');
 /** A command that hangs is ended after that. The longest one builds the package. */
 const LONGEST_MS = 600_000;
 const ENVIRONMENT = {
@@ -73,8 +75,8 @@ async function run(cwd, command, ...args) {
 
 /** The files of an installed package, each with a hash of what is in it. */
 function filesOf(folder) {
-  const files = readdirSync(folder, { encoding: 'utf8', recursive: true }).filter((path) =>
-    statSync(join(folder, path)).isFile(),
+  const files = readdirSync(folder, { encoding: 'utf8', recursive: true }).filter(
+    (path) => statSync(join(folder, path)).isFile() && !path.startsWith(COMPILE_CACHE),
   );
   const hashOf = (path) => createHash('sha256').update(readFileSync(join(folder, path)));
   return new Map(files.map((path) => [path, hashOf(path).digest('hex')]));
