@@ -81,6 +81,16 @@ test('[LOAD-11] a command that would be applied too late is not logged', async (
   assert.deepEqual(submit(waiters(1, undefined, 350)), [1, 0, 0]);
 });
 
+test('[LOAD-11] a rejected client is asked back while the log still has work', async () => {
+  const { waiters, submit } = await slowLeader();
+  const [loggedMs] = submit(waiters(1_000));
+  const pauses: unknown[] = [];
+  const done: Waiter['done'] = (result) =>
+    void pauses.push(result.type === 'error' && result.error.fields?.retryAfterMs);
+  submit(waiters(1, undefined, 100).map((waiter) => ({ ...waiter, done })));
+  assert.deepEqual(pauses, [loggedMs! / 2]);
+});
+
 test('[LOAD-11] the limit doubles while commands are quick', async () => {
   const { waiters, submit, applyAfter } = await slowLeader();
   for (const limit of [300, 600, 1_200]) {
