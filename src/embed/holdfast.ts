@@ -23,7 +23,7 @@ import { admitSetup } from './setup/admit.ts';
 import { thisHost } from './setup/host.ts';
 import { checkNodeNames, checkServiceNames, hasThread } from './setup/options.ts';
 import type { ServeThreadOptions, ThreadOptions } from './setup/options.ts';
-import { resolveSetup } from './setup/resolve.ts';
+import { resolveSetup, type Context } from './setup/resolve.ts';
 import type { FixedSetup, ReplicaSetup } from './setup/setup.ts';
 import { resolveShutdown } from './shutdown/options.ts';
 import { Participant } from './shutdown/participant.ts';
@@ -60,7 +60,7 @@ const NO_HOSTS = (): void => undefined;
  */
 function service(name: string, options?: ServiceOptions): HoldfastService {
   checkServiceNames(options);
-  return serviceNamed(name, options, () => callerOf(service));
+  return serviceNamed(name, options, contextOf().host, () => callerOf(service));
 }
 
 /**
@@ -91,19 +91,21 @@ function start<Machine extends StateMachine | undefined = undefined>(
 ): Promise<NodeWith<Machine>>;
 async function start(options: AnyOptions | ThreadOptions): Promise<AnyNode> {
   const log = new NodeLogger({ ...options });
-  const starter = hasThread(options) ? inWorker(options, log) : onThisThread(options, log);
+  const context = contextOf(log);
+  const starter = hasThread(options) ? inWorker(options, log) : onThisThread(options, context, log);
   const shutdown = resolveShutdown(options.shutdown);
   const given = options.signal === undefined ? [] : [options.signal];
   if (shutdown === undefined) return await starter.start(AbortSignal.any(given));
-  const node = await startWithShutdown(new Participant(shutdown, starter.stop, log), (signal) =>
+  const participant = new Participant(shutdown, starter.stop, log);
+  const node = await startWithShutdown(participant, context.host, (signal) =>
     starter.start(AbortSignal.any([signal, ...given])),
   );
   if ('discover' in options && options.discover !== undefined) warnOfSecondStart(node, options);
   return node;
 }
 
-function onThisThread(options: AnyOptions, log: NodeLogger): Starter {
-  const setup = nodeSetup('Holdfast.start', options, log);
+function onThisThread(options: AnyOptions, context: Context, log: NodeLogger): Starter {
+  const setup = nodeSetup('Holdfast.start', options, context);
   return {
     stop: setup.stop,
     async start(signal) {
@@ -149,10 +151,15 @@ function nodeOn(
   return new StartedNode(opened, facts, { ...program, name, settings, timers: systemTimers });
 }
 
+/** Each entry reads the host once, and passes it on. A service reads it again at its start. */
+function contextOf(log?: NodeLogger): Context {
+  return { host: thisHost(), log };
+}
+
 /** @param what the function that has got the options */
-function nodeSetup(what: string, options: AnyOptions, log?: NodeLogger): FixedSetup | ReplicaSetup {
+function nodeSetup(what: string, options: AnyOptions, context: Context): FixedSetup | ReplicaSetup {
   checkNodeNames(what, options);
-  return resolveSetup(options, { host: thisHost(), log }) as FixedSetup | ReplicaSetup;
+  return resolveSetup(options, context) as FixedSetup | ReplicaSetup;
 }
 
 /**
@@ -175,7 +182,7 @@ function serveThread(options: ServeThreadOptions): void {
       if (own) callGuarded('`log`', () => callLog(own, level, line));
     };
     const log = new NodeLogger({ ...options, ...(toProgram && { log: toBoth }) });
-    const setup = nodeSetup('Holdfast.serveThread', options, log);
+    const setup = nodeSetup('Holdfast.serveThread', options, contextOf(log));
     checkForThread(options);
     admitSetup(setup, log, true);
     return { setup, backend: backendOf(setup, log), log, signal, environment: loggingTo(log) };
@@ -213,7 +220,7 @@ export interface CheckedOptions {
  */
 function check(options: AnyOptions): CheckedOptions {
   const log = options?.log && new NodeLogger({ log: options.log });
-  const setup = nodeSetup('Holdfast.check', options, log);
+  const setup = nodeSetup('Holdfast.check', options, contextOf(log));
   resolveShutdown(options.shutdown);
   const { address, settings, serviceLimits } = setup.server;
   const own = setup.mode === 'replica' ? (setup.discovery.own.advertise ?? '') : address;

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { checkConfig } from '../../src/cli/config/load.ts';
 import { fromEnvironment } from '../../src/cli/config/sources.ts';
 import { startOptions } from '../../src/cli/config/start-options.ts';
-import { withVariables } from '../../src/embed/setup/variables.ts';
+import { withVariables } from '../embed/support/variables.ts';
 import { knownVariables } from '../../src/settings/service-variables.ts';
 import { SETTING_NAMES } from '../../src/settings/setting-tables.ts';
 

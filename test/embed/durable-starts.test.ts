@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { initReplicas } from '../../src/embed/backends/replica/init.ts';
-import { withVariables } from '../../src/embed/setup/variables.ts';
+import { withVariables } from './support/variables.ts';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { until } from '../support/until.ts';

@@ -6,7 +6,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { resolvePorts } from '../../src/embed/setup/ports.ts';
-import { withVariables } from '../../src/embed/setup/variables.ts';
+import { withVariables } from './support/variables.ts';
 import { connect, Holdfast, MemoryLogStore, type ServiceOptions } from '../../src/index.ts';
 import { holderFolder, readHolder } from '../../src/log-store/lock/holder-file.ts';
 import { newPortKey, openSocket, parseAddress, whenOpen } from '../../src/wire/index.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import { withVariables } from '../../src/embed/setup/variables.ts';
+import { withVariables } from './support/variables.ts';
 import { defineStateMachine, Holdfast, MemoryLogStore, testService } from '../../src/index.ts';
 import type { ServiceOptions } from '../../src/index.ts';
 import { freePorts } from '../support/ports.ts';

@@ -20,7 +20,7 @@ import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
 import { thisHost } from '../../src/embed/setup/host.ts';
 import { resolveSetup } from '../../src/embed/setup/resolve.ts';
 import { backendOf } from '../../src/embed/backends/backend-of.ts';
-import { withVariables } from '../../src/embed/setup/variables.ts';
+import { withVariables } from '../embed/support/variables.ts';
 import type { LogStore, ServiceOptions } from '../../src/index.ts';
 import { FileMedium } from '../../src/log-store/file/file-medium.ts';
 import { whileOpen } from '../../src/log-store/fill/fill-store.ts';

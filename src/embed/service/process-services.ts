@@ -6,7 +6,7 @@ import { systemTimers } from '../../system/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import { copyProcessWarnings, loggingTo } from '../client-log.ts';
 import { admitSetup } from '../setup/admit.ts';
-import { thisHost, type Host } from '../setup/host.ts';
+import { thisHost, type Host, serviceVariables } from '../setup/host.ts';
 import { resolveSetup, type Context } from '../setup/resolve.ts';
 import { inThread } from '../thread/service-thread.ts';
 import { addDrain, type Drain, type ShutdownHook } from '../shutdown/drains.ts';
@@ -14,7 +14,7 @@ import { resolveShutdown } from '../shutdown/options.ts';
 import { Participant, type StartedNode } from '../shutdown/participant.ts';
 import { startWithShutdown } from '../shutdown/process-shutdown.ts';
 import { RESTART_MS } from '../shutdown/watchers.ts';
-import { endPreview, isPreview, withEnvFiles } from '../setup/vite.ts';
+import { endPreview, isPreview } from '../setup/vite.ts';
 import type { HoldfastService } from './api.ts';
 import type { ServiceOptions } from '../setup/options.ts';
 import type { Backend } from '../backends/backend.ts';
@@ -56,13 +56,13 @@ function entries(): Map<string, Entry> {
 export function serviceNamed(
   name: string,
   options: ServiceOptions | undefined,
+  host: Host,
   caller: () => Script,
 ): HoldfastService {
   if (typeof name !== 'string' || !NAME.test(name)) {
     const rule = `a name like 'shop': 1 to 64 letters or digits, with "-", "_" or "." between`;
     throw new HoldfastError('invalid-argument', `Holdfast.service takes ${rule}`);
   }
-  const host = thisHost();
   const known = entries().get(name);
   const isCurrent = known !== undefined && known.service.status().phase !== 'stopped';
   const entry = isCurrent ? known : newEntry(name, options ?? known?.options ?? {}, host);
@@ -108,9 +108,11 @@ function processHost(
     log,
     keepAlive: keeperOf(() => void service().stop()),
     backend() {
-      host = thisHost();
+      const variables = serviceVariables();
+      host = thisHost(variables);
       if (host.isBuild) return undefined;
-      return chooseBackend(options, { service: name, host, log }, service().isServer);
+      const all = withVariables(options, variables, host, log.warn);
+      return chooseBackend(all, { service: name, host, log }, service().isServer);
     },
     async supervise(backend, start) {
       const { stop, shared } = backend;
@@ -118,6 +120,7 @@ function processHost(
       const returnWork = host.isProduction ? undefined : restartOf(service(), backend);
       started = await startWithShutdown(
         new Participant({ ...shutdown, besideListeners, isScript, returnWork }, stop, log),
+        host,
         start,
       );
       for (const added of drains.splice(0)) addDrain(started, ...added);
@@ -131,10 +134,12 @@ function processHost(
   };
 }
 
-function chooseBackend(given: ServiceOptions, context: ServiceContext, isServer: boolean): Backend {
-  const { service: name, host, log } = context;
-  const variables = host.isDevelopment ? withEnvFiles(process.env) : process.env;
-  const options = withVariables(given, variables, log.warn);
+function chooseBackend(
+  options: ServiceOptions,
+  context: ServiceContext,
+  isServer: boolean,
+): Backend {
+  const { service: name, log } = context;
   const { thread = false } = options;
   if (typeof thread !== 'boolean' && options.endpoints === undefined) {
     const text = 'thread must be true or false: a service starts its own Worker';

@@ -4,7 +4,7 @@ import { basename, join, relative } from 'node:path';
 import type { Variables } from '../../settings/variable-names.ts';
 import type { Start } from '../../stores/start-rule.ts';
 import { platformOf, type Platform } from './platforms.ts';
-import { isLocalPreview } from './vite.ts';
+import { isLocalPreview, withEnvFiles } from './vite.ts';
 
 /** What a process sees of itself. */
 export interface HostFacts {
@@ -79,6 +79,11 @@ function signOfProduction(
 export function thisHost(variables: Variables = process.env): Host {
   const main = process.argv[1] ?? '.';
   return describeHost({ variables, script: relative('.', main), server: serverOf(main) });
+}
+
+/** Returns the variables that a service reads. */
+export function serviceVariables(): Variables {
+  return process.env['NODE_ENV'] === 'development' ? withEnvFiles(process.env) : process.env;
 }
 
 function serverOf(main: string): HostFacts['server'] {

@@ -11,14 +11,12 @@ import { FLAG_NAMES, FLAGS } from '../../settings/table.ts';
 import type { Variables } from '../../settings/variable-names.ts';
 import { printToStderr } from '../../system/index.ts';
 import { secretFromVariables } from '../../wire/index.ts';
-import { thisHost } from './host.ts';
+import type { Host } from './host.ts';
 import type { ServiceStatus } from '../service/api.ts';
 import type { ServiceOptions } from './options.ts';
 import { checkDevelopment } from './hosting.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 import { checkTlsVariables } from './tls-variables.ts';
-
-type Warn = (text: string) => void;
 
 /** Without `log`, a node prints only warnings and errors, whatever its level is. */
 function print(level: LogLevel, line: string): void {
@@ -33,14 +31,14 @@ function print(level: LogLevel, line: string): void {
 export function withVariables(
   given: ServiceOptions,
   variables: Variables,
-  warn: Warn = () => undefined,
+  host: Host,
+  warn: (text: string) => void,
 ): ServiceOptions {
   const options = Object.fromEntries(Object.entries(given).filter(([, one]) => one !== undefined));
   const mode = modeOf(given, variables);
   // One machine begins on an empty folder by itself, so that value of the variable misleads nobody.
   const isTrue = (mode ?? 'local') === 'local' && variables['HOLDFAST_CREATE'] === 'true';
   checkNoRemovedVariables({ ...variables, ...(isTrue && { HOLDFAST_CREATE: '' }) });
-  const host = thisHost(variables);
   checkSpelling(variables, SETTING_NAMES);
   warnOfIgnoredVariables(variables, warn);
   if (mode === undefined) checkDevelopment(host);

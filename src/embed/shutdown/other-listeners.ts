@@ -1,5 +1,5 @@
 /** Warns of other listeners of the shutdown's signals, which may end the process too early. */
-import { thisHost } from '../setup/host.ts';
+import type { Host } from '../setup/host.ts';
 import type { Participant } from './participant.ts';
 
 /** Matches the source text of the listeners that need no warning. */
@@ -17,25 +17,28 @@ const NITRO = /^function call\(\)/;
 const named = new WeakSet<object>();
 
 /** The development servers of Next.js and Vite exit at a signal, and have nothing to hand over. */
-function isDevelopment(): boolean {
-  const host = thisHost();
+function isDevelopment(host: Host): boolean {
   return host.isDevelopment || host.server === 'local-preview';
 }
 
 /** Returns what the user can do about a listener that exits. */
-function exitRemedy(): string {
+function exitRemedy({ server }: Host): string {
   const remedy =
     'Close your server in node.onShutdown() and your databases in node.afterShutdown(), and ' +
     'leave the exit to Holdfast';
-  if (thisHost().server === 'nitro' && !process.env['NITRO_SHUTDOWN_NO_FORCE_EXIT'])
+  if (server === 'nitro' && !process.env['NITRO_SHUTDOWN_NO_FORCE_EXIT'])
     return 'Start Nuxt with NITRO_SHUTDOWN_NO_FORCE_EXIT=1, which leaves the exit to Holdfast';
   if (process.env['NEXT_RUNTIME'] === undefined) return remedy;
   return `Start Next.js with NEXT_MANUAL_SIG_HANDLE=true, which .env sets too late. ${remedy}`;
 }
 
 /** Returns the listeners that may do work of their own, or end the process. */
-export function otherListeners(signal: NodeJS.Signals, own: unknown[]): NodeJS.SignalsListener[] {
-  return isDevelopment() ? [] : listenersBeside(signal, own);
+export function otherListeners(
+  signal: NodeJS.Signals,
+  own: unknown[],
+  host: Host,
+): NodeJS.SignalsListener[] {
+  return isDevelopment(host) ? [] : listenersBeside(signal, own);
 }
 
 /** Like `otherListeners`, but also in development. */
@@ -45,21 +48,25 @@ export function listenersBeside(signal: NodeJS.Signals, own: unknown[]): NodeJS.
 }
 
 /** Names each listener once, except those in `own`. */
-export function warnOfOtherListeners({ settings, log }: Participant, own: unknown[]): void {
+export function warnOfOtherListeners(
+  { settings, log }: Participant,
+  own: unknown[],
+  host: Host,
+): void {
   for (const signal of settings.signals) {
-    for (const listener of otherListeners(signal, own)) {
+    for (const listener of otherListeners(signal, own, host)) {
       const source = String(listener).replaceAll(/\s+/g, ' ');
       const onlyDrains = process.env['NITRO_SHUTDOWN_NO_FORCE_EXIT'] && NITRO.test(source);
       if (onlyDrains || named.has(listener)) continue;
       named.add(listener);
       const found = `${signal} has another listener, \`${listener.name || source.slice(0, 60)}\``;
       const risk = 'If it ends the process, running jobs and the hand-over are cut off';
-      log.write('warn', `${found}. ${risk}. ${exitRemedy()}`);
+      log.write('warn', `${found}. ${risk}. ${exitRemedy(host)}`);
     }
   }
 }
 
-export function reportEarlyExit({ log }: Participant, code: number): void {
+export function reportEarlyExit({ log }: Participant, code: number, host: Host): void {
   const text = `process.exit(${code}) has cut the shutdown short, which acts like a crash`;
-  if (!isDevelopment()) log.write('error', `${text}. ${exitRemedy()}`);
+  if (!isDevelopment(host)) log.write('error', `${text}. ${exitRemedy(host)}`);
 }

@@ -13,6 +13,7 @@ import { reportEarlyExit, warnOfOtherListeners } from './other-listeners.ts';
 import type { Participant, StartedNode } from './participant.ts';
 import { warnOfShortStops } from './short-stops.ts';
 import { hasWatcher, NODEMON_SIGNAL, stopForRestart } from './watchers.ts';
+import type { Host } from '../setup/host.ts';
 
 /**
  * `disconnect` is how the primary of `node:cluster` asks a worker to end. pm2 sends a `message` in
@@ -29,6 +30,8 @@ const participants = new Set<Participant>();
 const listeners = new Map<Request, (message?: unknown) => void>();
 /** The signals whose other listeners the exit waits for. */
 const shared = new Set<Request>();
+/** As the last start has found it. A participant may be of another release, and lack it. */
+let host: Host;
 let isShuttingDown = false;
 /** Whether the first signal is so long ago that another one is no duplicate of it. */
 let isNextSignalSecond = false;
@@ -39,8 +42,10 @@ let isNextSignalSecond = false;
  */
 export function startWithShutdown<Node extends StartedNode>(
   participant: Participant,
+  on: Host,
   start: (signal: AbortSignal) => Promise<Node>,
 ): Promise<Node> {
+  host = on;
   // One copy of the package takes the signals for all, or the quickest would end the process.
   return sharedByAllCopies('shutdown', startParticipant)(participant, start);
 }
@@ -50,7 +55,7 @@ async function startParticipant<Node extends StartedNode>(
   start: (signal: AbortSignal) => Promise<Node>,
 ): Promise<Node> {
   if (isShuttingDown) return await never();
-  if (participants.size === 0) warnOfShortStops(participant);
+  if (participants.size === 0) warnOfShortStops(participant, host);
   participants.add(participant);
   updateListeners();
   try {
@@ -85,11 +90,11 @@ function onNewListener(event: unknown): void {
 
 function checkListeners(participant: Participant): void {
   const own = [...listeners.values()];
-  warnOfOtherListeners(participant, own);
+  warnOfOtherListeners(participant, own, host);
   // Noted now, since a listener of `once` is gone when the shutdown begins.
   const { signals, besideListeners } = participant.settings;
   for (const one of besideListeners ? signals : [])
-    if (otherListeners(one, own).length > 0) shared.add(one);
+    if (otherListeners(one, own, host).length > 0) shared.add(one);
 }
 
 function updateListeners(): void {
@@ -210,7 +215,7 @@ function exit(code: number | string): never {
 }
 
 function onEarlyExit(code: number): void {
-  for (const one of participants) reportEarlyExit(one, code);
+  for (const one of participants) reportEarlyExit(one, code, host);
 }
 
 /** An `AbortError` has the reason of its signal, such as that of a lock, as its cause. */
