@@ -16,7 +16,7 @@ import {
   type TlsFlags,
 } from './logins/tls-files.ts';
 
-export { durationOption, numberOption, ttlOption } from './option-values.ts';
+export { durationOption, limitOption, numberOption, ttlOption } from './option-values.ts';
 
 const DEFAULT_ENDPOINTS = '127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402';
 

@@ -30,3 +30,8 @@ export function numberOption(name: string, text: string): number {
   }
   return value;
 }
+
+/** The value of `--limit` or `--count`; Infinity without the option. */
+export function limitOption(name: string, text: string | undefined): number {
+  return text === undefined ? Infinity : numberOption(name, text);
+}

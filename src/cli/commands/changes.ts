@@ -11,10 +11,11 @@ import { numberOption, withClient } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { dateText, findPointInTime } from '../point-in-time.ts';
-import { recordJson, valueAsText, type Format, type Row } from '../output.ts';
+import { recordJson, valueAsText, type Row } from '../output.ts';
 import { printList, type ListLayout } from '../streams/print-list.ts';
 import { clientJson, clientText } from '../locks/session-text.ts';
 import { changesWithUsers, type OfUser } from '../locks/session-users.ts';
+import { printEvents } from '../streams/print-events.ts';
 
 /** The default of `--limit`, in revisions. */
 const DEFAULT_LIMIT = 20;
@@ -114,23 +115,19 @@ async function* newestFirst(
   }
 }
 
-/** Prints what changes after `revision`, oldest first, until `signal` aborts. */
-async function follow(
+/** Yields the last `limit` revisions and then the new ones, oldest first, until `signal` aborts. */
+async function* follow(
   registry: Registry,
   options: ChangesOptions,
-  revision: number,
-  format: Format,
+  limit: number,
   signal: AbortSignal,
-): Promise<void> {
-  let after = revision;
+): AsyncGenerator<readonly AuthoredChanges[]> {
+  let wanted: ChangesOptions = { limit };
   while (!signal.aborted) {
-    const { revisions: all, revision: newest } = await registry.changes({ ...options, after });
-    after = newest;
-    if (all.length > 0) {
-      const named = await changesWithUsers(registry, all.toReversed());
-      await printList(format, named, REVISIONS);
-    }
-    await setTimeout(FOLLOW_EVERY_MS, undefined, { signal }).catch(() => undefined);
+    const { revisions, revision } = await registry.changes({ ...options, ...wanted });
+    wanted = { after: revision };
+    if (revisions.length > 0) yield await changesWithUsers(registry, revisions.toReversed());
+    await setTimeout(FOLLOW_EVERY_MS, undefined, { signal });
   }
 }
 
@@ -171,19 +168,10 @@ ${examples(
           await printList(format, newestFirst(registry, { ...options, before }, limit), REVISIONS);
           return;
         }
-        const page = await registry.changes({ ...options, limit });
-        const interrupt = new AbortController();
-        const stop = (): void => interrupt.abort();
-        process.once('SIGINT', stop).once('SIGTERM', stop);
-        try {
-          if (page.revisions.length > 0) {
-            const named = await changesWithUsers(registry, page.revisions.toReversed());
-            await printList(format, named, REVISIONS);
-          }
-          await follow(registry, options, page.revision, format, interrupt.signal);
-        } finally {
-          process.off('SIGINT', stop).off('SIGTERM', stop);
-        }
+        await printEvents(
+          (signal) => follow(registry, options, limit, signal),
+          (revisions) => printList(format, revisions, REVISIONS),
+        );
       });
     });
 }

@@ -3,12 +3,14 @@
  * leaders.
  */
 import type { Command } from 'commander';
+import { once } from 'node:events';
 import type { ElectionEvent, ElectionLeader, Leadership, Registry } from '../../client/index.ts';
 import { durationOption, withClient } from '../context.ts';
 import { EXIT, errorLine, ExitError, usageError } from '../exit.ts';
-import { outputTaken, printJson, printLine, valueForPeople, type Format } from '../output.ts';
-import { CONFLICT_OPTION, conflictCode, waitOptions, whenNotFree } from '../locks/lock-conflict.ts';
-import { interruptible, runUnderLock, withGuard, type Interruptible } from '../locks/under-lock.ts';
+import { printJson, printLine, valueForPeople, type Format } from '../output.ts';
+import { CONFLICT_OPTION, conflictCode, waitOptions } from '../locks/lock-conflict.ts';
+import { runUnderLock, withGuard, interruptibly } from '../locks/under-lock.ts';
+import { printEvents } from '../streams/print-events.ts';
 
 interface ElectFlags {
   readonly observe?: boolean;
@@ -34,33 +36,15 @@ function printEvent(format: Format, event: ElectionEvent): void {
   else printLine(`${type}\t${valueForPeople(leader.value)}\ttoken=${leader.token}`);
 }
 
-/** Prints the events of an election until the process is asked to stop. */
-async function observe(registry: Registry, name: string, format: Format): Promise<void> {
-  const stopping = interruptible('the end');
-  try {
-    const { signal } = stopping;
-    for await (const event of registry.election(name).observe({ signal })) {
-      printEvent(format, event);
-      await outputTaken();
-    }
-  } finally {
-    stopping.end();
-  }
-}
-
 function printElected(format: Format, { name, session, token }: Leadership): void {
   if (format === 'json') printJson({ name, session, token });
   else printLine(`leading ${name} session=${session} token=${token}`);
 }
 
 /** Leads until asked to stop; losing the leadership is an error. */
-async function lead(leadership: Leadership, stopping: Interruptible): Promise<void> {
-  await new Promise<void>((resolve) => {
-    for (const signal of [leadership.signal, stopping.signal]) {
-      if (signal.aborted) resolve();
-      signal.addEventListener('abort', () => resolve(), { once: true });
-    }
-  });
+async function lead(leadership: Leadership, stopping: AbortSignal): Promise<void> {
+  const ended = AbortSignal.any([leadership.signal, stopping]);
+  if (!ended.aborted) await once(ended, 'abort');
   if (!leadership.signal.aborted) return;
   const reason: unknown = leadership.signal.reason;
   const why = reason instanceof Error ? errorLine(reason) : 'it could not be renewed';
@@ -78,8 +62,7 @@ async function elect(
   const waiting = waitOptions(command);
   const ttl = durationOption('--ttl', flags.ttl);
   const notFree = conflictCode(flags.conflictExitCode);
-  const stopping = interruptible('it was elected');
-  try {
+  await interruptibly('it was elected', notFree, async (stopping) => {
     const { signal } = stopping;
     const election = registry.election(name);
     if (file === undefined) {
@@ -89,23 +72,18 @@ async function elect(
         signal,
       });
       printElected(format, leadership);
-      await lead(leadership, stopping);
+      await lead(leadership, signal);
       return;
     }
     const own = { ttl, label: `election ${name}`, signal };
-    const code = await withGuard(registry, own, async (session, guard) => {
+    await withGuard(registry, own, async (session, guard) => {
       await using leadership = await election.campaign(value, { ...waiting, session, signal });
       signal.throwIfAborted();
       const running = runUnderLock(leadership, guard, file, args);
       stopping.end();
       return await running;
     });
-    if (code !== EXIT.ok) throw new ExitError(code);
-  } catch (error) {
-    throw stopping.interruption() ?? whenNotFree(error, notFree);
-  } finally {
-    stopping.end();
-  }
+  });
 }
 
 export function addElectCommand(program: Command): void {
@@ -139,7 +117,10 @@ Examples:
         await withClient(command, async ({ client: { registry }, options: { format } }) => {
           if (flags.observe === true) {
             if (value !== undefined) throw usageError('elect takes a value or --observe, not both');
-            await observe(registry, name, format);
+            await printEvents(
+              (signal) => registry.election(name).observe({ signal }),
+              (event) => printEvent(format, event),
+            );
           } else {
             if (value === undefined)
               throw usageError('elect needs a value to proclaim, or --observe');

@@ -2,14 +2,14 @@
 import { Option, type Command } from 'commander';
 import { printable } from '../../base/index.ts';
 import type { FoundJob, Jobs, ListJobsOptions, QueueDetails } from '../../client/api/jobs.ts';
-import { withClient, type ClientContext } from '../context.ts';
+import { withClient, type ClientContext, limitOption } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { itemsOf, jsonText } from '../machines/machine-context.ts';
 import { printJson, printLine, printResult, printText, table, type Row } from '../output.ts';
 import { dateText } from '../point-in-time.ts';
 import { layoutOf, printList } from '../streams/print-list.ts';
-import { isoText, limitOf, listCommand, type ListFlags } from './machine-lists.ts';
+import { isoText, listCommand, type ListFlags } from './machine-lists.ts';
 
 /** The most jobs that are retried or discarded at a time. */
 const BATCH = 100;
@@ -60,7 +60,7 @@ DUE is when a waiting job may run, when a running one was due, or when any other
 ${examples('holdfast jobs list -w table', 'holdfast jobs list mails --state dead')}`,
     )
     .action(async (queue: string | undefined, flags: ListFlags, command: Command) => {
-      const limit = limitOf(flags);
+      const limit = limitOption('--limit', flags.limit);
       const filter: Filter = { ...command.opts(), queue };
       const layout = layoutOf(
         [...JOB_COLUMNS, filter.state === 'done' ? 'result' : 'error'],

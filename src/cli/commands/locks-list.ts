@@ -4,7 +4,7 @@
 import type { Command } from 'commander';
 import { HoldfastError } from '../../base/index.ts';
 import type { LockDetails, LockQueueEntry, Registry, SessionDetails } from '../../client/index.ts';
-import { numberOption, withClient } from '../context.ts';
+import { numberOption, withClient, limitOption } from '../context.ts';
 import { examples } from '../help.ts';
 import { AT, findPointInTime, noteUnknown } from '../point-in-time.ts';
 import { metadataJson, printResult, type Row, valueAsText } from '../output.ts';
@@ -225,7 +225,7 @@ ${examples(
         flags: { limit?: string; at?: string },
         command: Command,
       ) => {
-        const limit = flags.limit === undefined ? Infinity : numberOption('--limit', flags.limit);
+        const limit = limitOption('--limit', flags.limit);
         await withClient(
           command,
           async ({ client, options: { format } }) => {

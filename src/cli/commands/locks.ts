@@ -3,13 +3,13 @@
  * held.
  */
 import type { Command } from 'commander';
-import type { Lock, LockOptions, Registry, Session } from '../../client/index.ts';
+import type { Lock, LockOptions, Registry } from '../../client/index.ts';
 import { durationOption, numberOption, withClient } from '../context.ts';
-import { usageError, EXIT, ExitError } from '../exit.ts';
+import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { type Format, printJson, printLine, printResult, printText, table } from '../output.ts';
-import { CONFLICT_OPTION, conflictCode, waitOptions, whenNotFree } from '../locks/lock-conflict.ts';
-import { commandKilled, interruptible, runUnderLock, withGuard } from '../locks/under-lock.ts';
+import { CONFLICT_OPTION, conflictCode, waitOptions } from '../locks/lock-conflict.ts';
+import { runUnderLock, withGuard, interruptibly } from '../locks/under-lock.ts';
 
 interface LockFlags {
   readonly try?: boolean;
@@ -93,29 +93,23 @@ ${examples(
       const how = acquireOptions(flags);
       const notFree = conflictCode(flags.conflictExitCode);
       const [file, ...args] = words;
-      await withClient(command, async ({ client, options: { format } }) => {
-        const waiting = interruptible('the lock was taken');
-        try {
+      await withClient(command, ({ client, options: { format } }) =>
+        interruptibly('the lock was taken', notFree, async (waiting) => {
           const options = { ...wait, ...how, signal: waiting.signal };
           if (file === undefined) {
             printLock(format, await lockAndLeave(client.registry, name, ttl, options), ttl);
             return;
           }
           const own = { ttl, label: `lock ${name}`, signal: waiting.signal };
-          const code = await withGuard(client.registry, own, (session, guard) => {
+          await withGuard(client.registry, own, (session, guard) => {
             return client.registry.withLock(name, { session, ...options }, (held) => {
               const running = runUnderLock(held, guard, file, args);
               waiting.end();
               return running;
             });
           });
-          if (code !== EXIT.ok) throw new ExitError(code);
-        } catch (error) {
-          throw waiting.interruption() ?? commandKilled(error) ?? whenNotFree(error, notFree);
-        } finally {
-          waiting.end();
-        }
-      });
+        }),
+      );
     });
 }
 
@@ -132,7 +126,9 @@ async function lockAndLeave(
   options: WaitOptions,
 ): Promise<Lock> {
   const session = await registry.openSession({ ttl: `${ttlMs}ms`, label: 'cli', keepAlive: false });
-  const stopRenewing = renewWhileWaiting(session);
+  // Ignore a failed renewal: if the session is lost, the pending `lock` call throws.
+  const renew = (): void => void session.keepAlive().catch(() => undefined);
+  using _renewals = setInterval(renew, session.ttlMs / 3);
   try {
     const lock = await session.lock(name, options);
     await session.keepAlive();
@@ -140,17 +136,7 @@ async function lockAndLeave(
   } catch (error) {
     await session.close().catch(() => undefined);
     throw error;
-  } finally {
-    stopRenewing();
   }
-}
-
-function renewWhileWaiting(session: Session): () => void {
-  const timer = setInterval(() => {
-    // Ignore a failed renewal: if the session is lost, the pending `lock` call throws.
-    session.keepAlive().catch(() => undefined);
-  }, session.ttlMs / 3);
-  return () => clearInterval(timer);
 }
 
 function printLock(format: Format, lock: Lock, ttlMs: number): void {

@@ -2,21 +2,14 @@
 import type { Command } from 'commander';
 import { messageOf, printable } from '../../base/index.ts';
 import type { MachineInspector } from '../../client/machines/inspector.ts';
-import { numberOption } from '../context.ts';
+import { numberOption, limitOption } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { itemsOf, jsonText, withConsistency, withMachine } from '../machines/machine-context.ts';
-import {
-  outputTaken,
-  printJson,
-  printLine,
-  printResult,
-  printText,
-  table,
-  type Format,
-} from '../output.ts';
+import { printJson, printLine, printResult, printText, table, type Format } from '../output.ts';
 import { readStdin } from '../streams/stdin.ts';
-import { interruptible } from '../locks/under-lock.ts';
+import { printEvents } from '../streams/print-events.ts';
+import type { MachineEvent } from '../../client/index.ts';
 
 /** Reads the JSON of an argument, or of stdin for `-`. */
 async function jsonArgument(what: string, argument: string): Promise<unknown> {
@@ -96,25 +89,17 @@ function addWatch(machine: Command): void {
     .option('--count <events>', 'stop after this many events')
     .addHelpText('after', examples('holdfast machine watch orders --topic trades -w json'))
     .action(async (name: string, flags: WatchFlags, command: Command) => {
-      const count = flags.count === undefined ? Infinity : numberOption('--count', flags.count);
+      const count = limitOption('--count', flags.count);
       const options = {
         ...(flags.topic !== undefined && { topic: flags.topic }),
         ...(flags.from !== undefined && { from: numberOption('--from', flags.from) }),
       };
       await withMachine(command, name, async ({ raw }, format) => {
-        const stopping = interruptible('the end');
-        try {
-          await using events = raw.watch({ ...options, signal: stopping.signal });
-          let seen = 0;
-          for await (const { revision, topic, event } of events) {
-            if (format === 'json') printJson({ revision, topic, event });
-            else printLine(`${revision}\t${printable(topic) || '-'}\t${jsonText(event)}`);
-            await outputTaken();
-            if (++seen >= count) break;
-          }
-        } finally {
-          stopping.end();
-        }
+        const print = ({ revision, topic, event }: MachineEvent<unknown>): void => {
+          if (format === 'json') printJson({ revision, topic, event });
+          else printLine(`${revision}\t${printable(topic) || '-'}\t${jsonText(event)}`);
+        };
+        await printEvents((signal) => raw.watch({ ...options, signal }), print, count);
       });
     });
 }

@@ -9,7 +9,7 @@ import type {
   StateProperty,
 } from '../../client/machines/inspection.ts';
 import type { MachineInspector } from '../../client/machines/inspector.ts';
-import { numberOption } from '../context.ts';
+import { limitOption } from '../context.ts';
 import { examples } from '../help.ts';
 import { itemsOf, jsonText, withConsistency, withMachine } from '../machines/machine-context.ts';
 import { layoutOf, printList, type ListLayout } from '../streams/print-list.ts';
@@ -63,10 +63,6 @@ export function listCommand(parent: Command, usage: string, description: string)
   return withConsistency(command.option('--limit <count>', 'print at most this many'));
 }
 
-export function limitOf({ limit }: ListFlags): number {
-  return limit === undefined ? Infinity : numberOption('--limit', limit);
-}
-
 function addShow(machine: Command): void {
   listCommand(
     machine,
@@ -82,7 +78,7 @@ ${examples('holdfast machine show seats', 'holdfast machine show seats taken --l
     )
     .action(
       async (name: string, property: string | undefined, flags: ListFlags, command: Command) => {
-        const limit = limitOf(flags);
+        const limit = limitOption('--limit', flags.limit);
         await withMachine(command, name, async (inspector, format) => {
           if (property === undefined) {
             await printList(format, (await inspector.properties()).slice(0, limit), PROPERTIES);
@@ -107,7 +103,7 @@ function addList<Item>(
   listCommand(machine, `${list} <machine>`, description)
     .addHelpText('after', examples(`holdfast machine ${list} nightly -w table`))
     .action(async (name: string, flags: ListFlags, command: Command) => {
-      const limit = limitOf(flags);
+      const limit = limitOption('--limit', flags.limit);
       await withMachine(command, name, (inspector, format) =>
         printList(
           format,

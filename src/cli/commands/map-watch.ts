@@ -2,18 +2,11 @@
 import type { Command } from 'commander';
 import { printable } from '../../base/index.ts';
 import type { MapEvent } from '../../client/index.ts';
-import { numberOption, withClient } from '../context.ts';
+import { numberOption, withClient, limitOption } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import {
-  outputTaken,
-  printJson,
-  printLine,
-  valueForPeople,
-  valueText,
-  type Format,
-} from '../output.ts';
-import { interruptible } from '../locks/under-lock.ts';
+import { printJson, printLine, valueForPeople, valueText, type Format } from '../output.ts';
+import { printEvents } from '../streams/print-events.ts';
 
 interface WatchFlags {
   readonly initial?: true;
@@ -60,21 +53,14 @@ export function addMapWatch(map: Command): void {
     )
     .action(async (name: string, flags: WatchFlags, command: Command) => {
       const begin = whereToBegin(flags);
-      const count = flags.count === undefined ? Infinity : numberOption('--count', flags.count);
+      const count = limitOption('--count', flags.count);
       await withClient(command, async ({ client, options: { format } }) => {
-        const stopping = interruptible('the end');
-        const { signal } = stopping;
-        try {
-          await using events = client.registry.rawMap(name).subscribe({ ...begin, signal });
-          let seen = 0;
-          for await (const event of events) {
-            printEvent(format, event);
-            await outputTaken();
-            if (++seen >= count) break;
-          }
-        } finally {
-          stopping.end();
-        }
+        const entries = client.registry.rawMap(name);
+        await printEvents(
+          (signal) => entries.subscribe({ ...begin, signal }),
+          (event) => printEvent(format, event),
+          count,
+        );
       });
     });
 }

@@ -16,6 +16,7 @@ import {
 import { startProgress } from '../streams/progress.ts';
 import { restoreInto, type RestoreFlags } from '../recovery/restore-directory.ts';
 import { expectBytesOnStdout, isStandard } from '../streams/standard-streams.ts';
+import { listenForInterrupt } from '../streams/print-events.ts';
 
 interface SaveFlags {
   readonly force?: boolean;
@@ -87,9 +88,7 @@ async function saveInterruptibly(
   { force = false }: SaveFlags,
   backup: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
 ): Promise<number> {
-  const abort = new AbortController();
-  const stop = (): void => abort.abort();
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, stop);
+  using interrupt = listenForInterrupt();
   const progress = startProgress();
   const started = performance.now();
   const line = (bytes: number): string => {
@@ -102,12 +101,11 @@ async function saveInterruptibly(
       written = bytes;
       progress.update(() => line(bytes));
     };
-    if (file === undefined) return await sendToStdout(backup(abort.signal), onProgress);
+    if (file === undefined) return await sendToStdout(backup(interrupt.signal), onProgress);
     const { saveBackup } = await import('../../client/index.ts');
-    return await saveBackup(backup(abort.signal), file, { force, onProgress });
+    return await saveBackup(backup(interrupt.signal), file, { force, onProgress });
   } finally {
     if (written > 0) progress.end(line(written));
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.off(signal, stop);
   }
 }
 

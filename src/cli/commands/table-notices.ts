@@ -2,32 +2,10 @@
  * Prints the output of `holdfast table notices`: a line for each notice that a session receives.
  */
 import { unreachable, printable } from '../../base/index.ts';
-import type { Notice, NoticeReason, Registry } from '../../client/index.ts';
-import { outputTaken, printJson, printLine, type Format } from '../output.ts';
-import { interruptible } from '../locks/under-lock.ts';
+import type { Notice, NoticeReason } from '../../client/index.ts';
+import { printJson, printLine, type Format } from '../output.ts';
 
-/** Prints notices until `count` is reached, or the process is asked to stop. */
-export async function printNotices(
-  registry: Registry,
-  session: number,
-  count: number,
-  format: Format,
-): Promise<void> {
-  const stopping = interruptible('the end');
-  try {
-    const { signal } = stopping;
-    let left = count;
-    for await (const notice of registry.notices({ session, signal })) {
-      print(format, notice);
-      await outputTaken();
-      if (--left <= 0) break;
-    }
-  } finally {
-    stopping.end();
-  }
-}
-
-function print(format: Format, notice: Notice): void {
+export function printNotice(format: Format, notice: Notice): void {
   const { type, table, connection, reason, revision } = notice;
   const { id, key, type: edge, peer } = connection;
   if (format === 'json')

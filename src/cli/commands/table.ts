@@ -4,7 +4,13 @@
  */
 import type { Command } from 'commander';
 import type { Connection, EdgeType, Registry, Table, TableDetails } from '../../client/index.ts';
-import { numberOption, type SessionFlag, sessionFlag, withClient } from '../context.ts';
+import {
+  numberOption,
+  type SessionFlag,
+  sessionFlag,
+  withClient,
+  limitOption,
+} from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import {
@@ -19,7 +25,8 @@ import {
 } from '../output.ts';
 import { printList, RECORDS, type ListLayout } from '../streams/print-list.ts';
 import { readStdin } from '../streams/stdin.ts';
-import { printNotices } from './table-notices.ts';
+import { printNotice } from './table-notices.ts';
+import { printEvents } from '../streams/print-events.ts';
 
 const TYPES = 'link, forward_link, backward_link or monitor';
 
@@ -263,9 +270,13 @@ ${examples('holdfast table notices --session 12', 'holdfast table notices --sess
     )
     .action(async (flags: { session: string; count?: string }, command: Command) => {
       const session = numberOption('--session', flags.session);
-      const count = flags.count === undefined ? Infinity : numberOption('--count', flags.count);
+      const count = limitOption('--count', flags.count);
       await withClient(command, async ({ client, options: { format } }) => {
-        await printNotices(client.registry, session, count, format);
+        await printEvents(
+          (signal) => client.registry.notices({ session, signal }),
+          (notice) => printNotice(format, notice),
+          count,
+        );
       });
     });
 }

@@ -5,17 +5,11 @@
 import type { Command } from 'commander';
 import { printable } from '../../base/index.ts';
 import type { Watch, WatchEvent, WatchOptions, WatchProgress } from '../../client/index.ts';
-import { numberOption, withClient } from '../context.ts';
+import { numberOption, withClient, limitOption } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import {
-  outputTaken,
-  printJson,
-  printLine,
-  recordJson,
-  valueForPeople,
-  type Format,
-} from '../output.ts';
+import { printJson, printLine, recordJson, valueForPeople } from '../output.ts';
+import { printEvents } from '../streams/print-events.ts';
 
 type Item = WatchEvent | WatchProgress;
 
@@ -26,12 +20,6 @@ interface Flags {
   readonly previous?: boolean;
   readonly progress?: boolean;
   readonly count?: string;
-}
-
-async function printItem(format: Format, item: Item): Promise<void> {
-  if (format === 'json') printJson(jsonOf(item));
-  else printLine(lineOf(item));
-  await outputTaken();
 }
 
 function jsonOf(item: Item): Record<string, unknown> {
@@ -78,24 +66,11 @@ function watchOptions(prefix: string | undefined, flags: Flags): WatchOptions {
   };
 }
 
-/** Prints events and progress notifications until `count` lines are printed, or the watch ends. */
-async function printItems(
-  watch: Watch<Item>,
-  flags: Pick<Flags, 'from' | 'progress'>,
-  format: Format,
-  count: number,
-): Promise<void> {
-  let printed = 0;
-  if (flags.progress === true) {
-    await printItem(format, { type: 'progress', ...(await watch.started) });
-    // With --from, past events follow at once, so the initial progress line does not count toward
-    // --count.
-    if (flags.from === undefined && ++printed >= count) return;
-  }
-  for await (const item of watch) {
-    await printItem(format, item);
-    if (++printed >= count) break;
-  }
+/** Yields the revision at which the watch has started, and then its items. */
+async function* withStart(watch: Watch<Item>): AsyncGenerator<Item> {
+  await using open = watch;
+  yield { type: 'progress', ...(await open.started) };
+  yield* open;
 }
 
 export function addWatchCommand(program: Command): void {
@@ -125,25 +100,18 @@ ${examples(
     )
     .action(async (prefix: string | undefined, flags: Flags, command: Command) => {
       const options = watchOptions(prefix, flags);
-      const count = flags.count === undefined ? Infinity : numberOption('--count', flags.count);
-      await withClient(command, async ({ client, options: { format } }) => {
-        const interrupt = new AbortController();
-        const stop = (): void => interrupt.abort();
-        process.once('SIGINT', stop).once('SIGTERM', stop);
-        const { signal } = interrupt;
-        const { registry } = client;
-        const watch: Watch<Item> =
+      const count = limitOption('--count', flags.count);
+      // With --from, past events follow at once, so the initial progress line does not count toward
+      // --count.
+      const uncounted = flags.progress === true && flags.from !== undefined ? 1 : 0;
+      await withClient(command, async ({ client: { registry }, options: { format } }) => {
+        const open = (signal: AbortSignal): AsyncIterable<Item> =>
           flags.progress === true
-            ? registry.watch({ ...options, signal, progress: true })
+            ? withStart(registry.watch({ ...options, signal, progress: true }))
             : registry.watch({ ...options, signal, progress: false });
-        try {
-          await printItems(watch, flags, format, count);
-        } catch (error) {
-          if (!signal.aborted) throw error;
-        } finally {
-          process.off('SIGINT', stop).off('SIGTERM', stop);
-          await watch.close();
-        }
+        const print = (item: Item): void =>
+          format === 'json' ? printJson(jsonOf(item)) : printLine(lineOf(item));
+        await printEvents(open, print, count + uncounted);
       });
     });
 }

@@ -88,8 +88,8 @@ export class CommandGuard {
     (this.#session as ClientSession).expire();
   }
 
-  /** Stops the renewals and the guard process. Call it when the command has ended. */
-  end(): void {
+  /** Stops the renewals and the guard process. The command has ended by then. */
+  [Symbol.dispose](): void {
     clearInterval(this.#timer);
     this.#process.kill('SIGKILL');
   }

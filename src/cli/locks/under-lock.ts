@@ -17,6 +17,7 @@ import {
 } from './locked-processes.ts';
 import { ignoresHangUp } from '../nohup.ts';
 import { familyOf, findFamily, watchProcesses, type ProcessId } from './windows-processes.ts';
+import { whenNotFree } from './lock-conflict.ts';
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 /** Signals whose meaning the command defines, such as to reopen its logs. */
@@ -39,17 +40,20 @@ export interface Interruptible {
    * Aborts when the process is asked to stop. A lock call with this signal then leaves the queue.
    */
   readonly signal: AbortSignal;
-  /** The error to exit with, if the process was asked to stop. */
-  interruption(): ExitError | undefined;
   /** Restores the default handling of signals. */
-  end(): void;
+  readonly end: () => void;
 }
 
 /**
- * Turns stop signals into an `AbortSignal`, until `end` is called.
+ * Runs a command that waits for a lock. Stop signals abort its `signal`, until it calls `end`.
  * @param what the awaited event, for the message "interrupted by SIGINT before ..."
+ * @param notFree the exit code if the lock is busy
  */
-export function interruptible(what: string): Interruptible {
+export async function interruptibly(
+  what: string,
+  notFree: number,
+  body: (waiting: Interruptible) => Promise<void>,
+): Promise<void> {
   const controller = new AbortController();
   let interruption: ExitError | undefined;
   const stop = (signal: NodeJS.Signals): void => {
@@ -60,17 +64,18 @@ export function interruptible(what: string): Interruptible {
   const signals = stopSignals();
   for (const signal of signals) process.on(signal, stop);
   if (!signals.includes('SIGHUP')) process.on('SIGHUP', ignoreSignal);
-  return {
-    signal: controller.signal,
-    interruption: () => interruption,
-    end: () => {
-      for (const signal of signals) process.off(signal, stop);
-    },
-  };
+  const end = (): void => signals.forEach((signal) => process.off(signal, stop));
+  try {
+    await body({ signal: controller.signal, end });
+  } catch (error) {
+    throw interruption ?? commandKilled(error) ?? whenNotFree(error, notFree);
+  } finally {
+    end();
+  }
 }
 
 /** The error to exit with when the command was killed because its lock was lost. */
-export function commandKilled(error: unknown): ExitError | undefined {
+function commandKilled(error: unknown): ExitError | undefined {
   if (!(error instanceof HoldfastError)) return undefined;
   return error.cause instanceof ExitError ? error.cause : undefined;
 }
@@ -78,23 +83,21 @@ export function commandKilled(error: unknown): ExitError | undefined {
 /**
  * Runs `body` with a new session and its guard, a watchdog process that kills the command before
  * another session can get the lock.
+ * @throws ExitError with the exit code to which `body` resolves, unless that is 0
  */
-export async function withGuard<T>(
+export async function withGuard(
   registry: Registry,
   { ttl, label, signal }: { ttl: number; label: string; signal: AbortSignal },
-  body: (session: Session, guard: CommandGuard) => Promise<T>,
-): Promise<T> {
+  body: (session: Session, guard: CommandGuard) => Promise<number>,
+): Promise<void> {
   // While no command runs, these would end this process, or start the inspector of Node.js.
   for (const one of USER_SIGNALS) process.on(one, ignoreSignal);
   const openedAt = readClocks();
   const session = await registry.openSession({ ttl: `${ttl}ms`, label, signal });
   try {
-    const guard = await CommandGuard.start(session, openedAt);
-    try {
-      return await body(session, guard);
-    } finally {
-      guard.end();
-    }
+    using guard = await CommandGuard.start(session, openedAt);
+    const code = await body(session, guard);
+    if (code !== EXIT.ok) throw new ExitError(code);
   } finally {
     const isLost = session.signal.aborted;
     const closing = session.close({ timeout: CLOSE_MS }).catch(() => undefined);
