@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { ConnectOptions, Discover, HoldfastClient } from '../client/index.ts';
 import { HoldfastError, parseAddresses, parseDiscover } from '../base/index.ts';
-import { withoutLogin } from './status/cluster-status.ts';
+import { withoutLogin, statusesAt } from './status/cluster-status.ts';
 import { usageError } from './exit.ts';
 import { readLogin, withLoginOptions } from './logins/login.ts';
 import { durationOption, numberOption } from './option-values.ts';
@@ -221,12 +221,10 @@ async function withOwnDefects(
 
 /** The leader's address alone if it can be reached from here, and otherwise all endpoints. */
 async function leaderOr(target: ConnectOptions): Promise<readonly string[]> {
-  const { statusOf } = await import('../client/index.ts');
-  const statuses = await statusOf(withoutLogin(target));
+  const statuses = await statusesAt(withoutLogin(target));
   const known = statuses.flatMap(({ status }) => status?.leaderAddress || []);
   const endpoints = known.slice(0, 1);
-  const [leader] =
-    endpoints.length === 0 ? [] : await statusOf({ ...withoutLogin(target), endpoints });
+  const [leader] = await statusesAt(withoutLogin(target), endpoints);
   return leader?.status?.role === 'leader' ? endpoints : target.endpoints;
 }
 

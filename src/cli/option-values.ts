@@ -35,3 +35,14 @@ export function numberOption(name: string, text: string): number {
 export function limitOption(name: string, text: string | undefined): number {
   return text === undefined ? Infinity : numberOption(name, text);
 }
+
+/** The value of an option that takes one of a few words. */
+export function choiceOption<const Choice extends string>(
+  name: string,
+  choices: readonly Choice[],
+  text: string,
+): Choice {
+  const choice = choices.find((one) => one === text);
+  if (choice !== undefined) return choice;
+  throw usageError(`${name} takes one of ${choices.join(', ')}, not '${text}'`);
+}

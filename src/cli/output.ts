@@ -74,22 +74,33 @@ export function printResult(format: Format, json: unknown, line: string): void {
   else printLine(line);
 }
 
-/** Prints a record, or `line` where neither JSON nor a table is asked for. */
-export function printRecord(format: Format, record: RegistryRecord, line: string): void {
-  if (format === 'table') printText(table(RECORD_COLUMNS, [recordRow(record)]));
-  else printResult(format, recordJson(record), line);
+/** Prints a result as JSON, as a table, or in the simple format as `lines`. */
+export function printRows(
+  format: Format,
+  json: unknown,
+  columns: readonly string[],
+  rows: readonly Row[],
+  lines: readonly Row[] = rows,
+): void {
+  if (format === 'json') printJson(json);
+  else if (format === 'table') printText(table(columns, rows));
+  else for (const line of lines) printLine(lineText(line));
 }
 
-/**
- * A record as `-w json` prints it. A value that is not UTF-8 is base64, and `valueEncoding` says
- * so.
- */
+export function lineText(fields: Row): string {
+  return fields.map((field) => printable(String(field ?? '-'))).join('\t');
+}
+
+/** Prints a record, or `line` where neither JSON nor a table is asked for. */
+export function printRecord(format: Format, record: RegistryRecord, line: string): void {
+  printRows(format, recordJson(record), RECORD_COLUMNS, [recordRow(record)], [[line]]);
+}
+
+/** A record as `-w json` prints it. */
 export function recordJson(record: RegistryRecord): Record<string, unknown> {
-  const text = valueText(record.value);
   return {
     key: record.key,
-    value: text ?? Buffer.from(record.value).toString('base64'),
-    ...(text === undefined ? { valueEncoding: 'base64' } : {}),
+    ...bytesJson('value', record.value),
     createRevision: record.createRevision,
     modRevision: record.modRevision,
     version: record.version,
@@ -103,13 +114,13 @@ export function recordJson(record: RegistryRecord): Record<string, unknown> {
 }
 
 /**
- * Formats the metadata of a session or a lock queue entry for `-w json`: as text, or as base64 with
- * `metadataEncoding`.
+ * Formats bytes as a field for `-w json`. Bytes that are not UTF-8 are base64, and a second field,
+ * such as `valueEncoding`, says so.
  */
-export function metadataJson(metadata: Uint8Array): Record<string, string> {
-  const text = valueText(metadata);
-  if (text !== undefined) return { metadata: text };
-  return { metadata: Buffer.from(metadata).toString('base64'), metadataEncoding: 'base64' };
+export function bytesJson(name: string, bytes: Uint8Array): Record<string, string> {
+  const text = valueText(bytes);
+  if (text !== undefined) return { [name]: text };
+  return { [name]: Buffer.from(bytes).toString('base64'), [`${name}Encoding`]: 'base64' };
 }
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });

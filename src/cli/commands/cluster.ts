@@ -1,13 +1,12 @@
 /** The commands member and transfer. */
 import type { Command } from 'commander';
-import { printable } from '../../base/index.ts';
 import type { HoldfastClient } from '../../client/index.ts';
 import { withClient } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { listReplicas } from '../status/replica-list.ts';
 import { addMemberToken } from './member-token.ts';
-import { type Format, printJson, printLine, printResult, printText, table } from '../output.ts';
+import { type Format, printResult, printRows } from '../output.ts';
 
 function addMembers(program: Command): void {
   const member = program
@@ -22,16 +21,15 @@ function addMembers(program: Command): void {
       await withClient(command, async ({ client, target, options: { format } }) => {
         const members = await client.members();
         if (await listReplicas(target, members, format)) return;
-        if (format === 'json') printJson(members);
-        else if (format === 'table') {
-          const rows = members.map((one) => {
-            return [one.id, one.address, one.role, one.release, one.newestLevel];
-          });
-          printText(table(['id', 'address', 'role', 'release', 'max level'], rows));
-        } else
-          for (const { id, address, role } of members) {
-            printLine([id, address, role].map(printable).join('\t'));
-          }
+        const rows = members.map((one) => [
+          one.id,
+          one.address,
+          one.role,
+          one.release,
+          one.newestLevel,
+        ]);
+        const lines = rows.map((row) => row.slice(0, 3));
+        printRows(format, members, ['id', 'address', 'role', 'release', 'max level'], rows, lines);
       });
     });
 

@@ -6,7 +6,7 @@ import { withServeFlags } from '../config/flags.ts';
 import type { EffectiveSetting } from '../config/effective-settings.ts';
 import { globalFormat } from '../context.ts';
 import { examples } from '../help.ts';
-import { printJson, printLine, printText, table } from '../output.ts';
+import { printRows, type Format } from '../output.ts';
 import { checkHasData } from '../store-choice.ts';
 import { errorWithFileNames, tlsFiles, withFileNames } from '../logins/tls-files.ts';
 
@@ -49,14 +49,9 @@ ${examples('holdfast config --config node.yaml', 'holdfast config --config node.
     });
 }
 
-function print(settings: readonly EffectiveSetting[], format: 'simple' | 'json' | 'table'): void {
-  if (format === 'json') {
-    printJson(settings);
-    return;
-  }
+function print(settings: readonly EffectiveSetting[], format: Format): void {
   const rows = settings.map(({ name, value, place }) => [name, shown(value), place ?? 'default']);
-  if (format === 'table') printText(table(['setting', 'value', 'from'], rows));
-  else for (const row of rows) printLine(row.join('\t'));
+  printRows(format, settings, ['setting', 'value', 'from'], rows);
 }
 
 /** Formats a value in the syntax of its flag. */

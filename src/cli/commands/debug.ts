@@ -8,7 +8,7 @@ import { reachedStatuses, checkNoneMissing } from '../status/cluster-status.ts';
 import { loginTarget, durationOption } from '../context.ts';
 import { type ExitError, rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { printJson, printLine, writeOut } from '../output.ts';
+import { writeOut, printResult } from '../output.ts';
 import { expectBytesOnStdout, isStandard } from '../streams/standard-streams.ts';
 
 interface DebugFlags {
@@ -64,11 +64,8 @@ ${examples(
       const archive = await packed(folder, files, time);
       if (toStdout) await writeOut(archive);
       else await save(file, archive);
-      if (!toStdout && options.format === 'json') {
-        printJson({ file, bytes: archive.length, nodes });
-      } else if (!toStdout) {
-        printLine(`${file}: ${countText(nodes)} nodes, ${archive.length} bytes`);
-      }
+      const line = `${file}: ${countText(nodes)} nodes, ${archive.length} bytes`;
+      if (!toStdout) printResult(options.format, { file, bytes: archive.length, nodes }, line);
       const incomplete = nodes.filter(({ problem }) => problem !== '');
       checkNoneMissing(
         incomplete.map(

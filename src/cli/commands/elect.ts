@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import type { ElectionEvent, ElectionLeader, Leadership, Registry } from '../../client/index.ts';
 import { durationOption, withClient } from '../context.ts';
 import { EXIT, errorLine, ExitError, usageError } from '../exit.ts';
-import { printJson, printLine, valueForPeople, type Format } from '../output.ts';
+import { printJson, printLine, valueForPeople, type Format, printResult } from '../output.ts';
 import { CONFLICT_OPTION, conflictCode, waitOptions } from '../locks/lock-conflict.ts';
 import { runUnderLock, withGuard, interruptibly } from '../locks/under-lock.ts';
 import { printEvents } from '../streams/print-events.ts';
@@ -27,8 +27,7 @@ function leaderJson({ session, token, value, revision }: ElectionLeader): object
 function printEvent(format: Format, event: ElectionEvent): void {
   if (event.type === 'vacant') {
     const { type, revision } = event;
-    if (format === 'json') printJson({ type, revision });
-    else printLine(`vacant\trevision=${revision}`);
+    printResult(format, { type, revision }, `vacant\trevision=${revision}`);
     return;
   }
   const { type, leader } = event;
@@ -37,8 +36,11 @@ function printEvent(format: Format, event: ElectionEvent): void {
 }
 
 function printElected(format: Format, { name, session, token }: Leadership): void {
-  if (format === 'json') printJson({ name, session, token });
-  else printLine(`leading ${name} session=${session} token=${token}`);
+  printResult(
+    format,
+    { name, session, token },
+    `leading ${name} session=${session} token=${token}`,
+  );
 }
 
 /** Leads until asked to stop; losing the leadership is an error. */

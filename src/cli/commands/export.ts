@@ -8,6 +8,7 @@ import type { ExportedRecord, ExportFormat } from '../export-lines.ts';
 import { BACKUP_FORMS, examples } from '../help.ts';
 import { writeOut } from '../output.ts';
 import { makeStdoutPrivate } from '../streams/standard-streams.ts';
+import { choiceOption } from '../option-values.ts';
 
 const EXPORT_FORMATS: readonly ExportFormat[] = ['jsonl', 'tsv', 'csv'];
 
@@ -101,10 +102,7 @@ ${examples(
 )}`,
     )
     .action(async (prefix: string = '', flags: ExportFlags, command: Command) => {
-      const format = EXPORT_FORMATS.find((one) => one === flags.format);
-      if (format === undefined) {
-        throw usageError(`--format takes ${EXPORT_FORMATS.join(', ')}, not '${flags.format}'`);
-      }
+      const format = choiceOption('--format', EXPORT_FORMATS, flags.format);
       const write = async (source: KeySource): Promise<void> => {
         const count = await writeExport(source, format);
         if (process.stderr.isTTY) process.stderr.write(`${count} keys${prefix ? '' : OMITTED}\n`);

@@ -9,6 +9,7 @@ import type { ImportTotals } from '../import/put-records.ts';
 import type { RecordList } from '../import/record-list.ts';
 import { printJson } from '../output.ts';
 import { startProgress, type Progress } from '../streams/progress.ts';
+import { choiceOption } from '../option-values.ts';
 
 const FORMATS = ['json', 'jsonl', 'csv', 'tsv', 'consul', 'etcd'] as const;
 
@@ -83,11 +84,12 @@ async function readInput(
   flags: ImportFlags,
   progress: Progress,
 ): Promise<RecordList> {
+  const { format, quotes } = flags;
   const options = {
     prefix: flags.prefix,
     ttlMs: flags.ttl === undefined ? undefined : ttlOption(flags.ttl),
-    format: choiceOf('--format', FORMATS, flags.format),
-    quotes: choiceOf('--quotes', ['remove', 'keep'], flags.quotes),
+    format: format === undefined ? format : choiceOption('--format', FORMATS, format),
+    quotes: quotes === undefined ? quotes : choiceOption('--quotes', ['remove', 'keep'], quotes),
     onProgress: (count: number) => progress.update(() => `${count} records checked`),
   };
   const input = await buffer(file === '-' ? process.stdin : createReadStream(file)).catch(() => {
@@ -101,16 +103,6 @@ async function readInput(
   } finally {
     progress.clear();
   }
-}
-
-function choiceOf<const Choice extends string>(
-  name: string,
-  choices: readonly Choice[],
-  text: string | undefined,
-): Choice | undefined {
-  const choice = choices.find((one) => one === text);
-  if (choice !== undefined || text === undefined) return choice;
-  throw usageError(`${name} takes one of ${choices.join(', ')}, not '${text}'`);
 }
 
 function finishImport(totals: ImportTotals, progress: Progress, ms: number, json: boolean): void {

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { clientTarget, clusterNameOf } from '../context.ts';
 import { examples } from '../help.ts';
-import { printJson, printLine } from '../output.ts';
+import { printResult } from '../output.ts';
 
 export function addInitCommand(program: Command): void {
   program
@@ -25,8 +25,11 @@ ${examples('holdfast init --discover dns:shop-replicas:7400 --cluster shop')}`,
       const { discover } = options;
       const { initReplicas } = await import('../../embed/backends/replica/init.ts');
       const { leader, clusterId } = await initReplicas({ ...target, clusterName, discover, waits });
-      if (options.format === 'json') printJson({ clusterId, leader });
-      else printLine(`${leader} leads the new cluster ${clusterId}`);
+      printResult(
+        options.format,
+        { clusterId, leader },
+        `${leader} leads the new cluster ${clusterId}`,
+      );
     });
 }
 

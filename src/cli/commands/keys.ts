@@ -15,6 +15,7 @@ import { AT, findPointInTime } from '../point-in-time.ts';
 import { printRecord, printResult, writeRaw, writeValue } from '../output.ts';
 import { printList, RECORDS, type ListLayout } from '../streams/print-list.ts';
 import { readStdin } from '../streams/stdin.ts';
+import { choiceOption } from '../option-values.ts';
 
 /**
  * Returns the error for a missing key. It goes to stderr only, so `$(holdfast get key)` is empty.
@@ -24,12 +25,6 @@ function notFound(key: string): ExitError {
 }
 
 const CONSISTENCIES = ['linearizable', 'lease', 'local'] as const;
-
-function consistencyOption(text: string): (typeof CONSISTENCIES)[number] {
-  const found = CONSISTENCIES.find((one) => one === text);
-  if (found !== undefined) return found;
-  throw usageError(`--consistency takes ${CONSISTENCIES.join(', ')}, not '${text}'`);
-}
 
 const TOKEN = [
   '--token <number>',
@@ -129,7 +124,7 @@ ${examples(
 )}`,
     )
     .action(async (key: string, options, command: Command) => {
-      const consistency = consistencyOption(options.consistency);
+      const consistency = choiceOption('--consistency', CONSISTENCIES, options.consistency);
       if (options.raw === true && globalFormat(command) !== 'simple') {
         throw usageError('--raw prints the value alone: give it without -w');
       }
@@ -259,7 +254,7 @@ function addList(program: Command): void {
       const limit =
         options.limit === undefined ? {} : { limit: numberOption('--limit', options.limit) };
       const descending = options.descending === true;
-      const consistency = consistencyOption(options.consistency);
+      const consistency = choiceOption('--consistency', CONSISTENCIES, options.consistency);
       const keysOnly = options.keysOnly === true;
       await withClient(command, async ({ client, options: { format } }) => {
         const wanted = {

@@ -6,7 +6,7 @@ import { newestStatus } from '../status/cluster-status.ts';
 import { withClient } from '../context.ts';
 import { examples } from '../help.ts';
 import { parseSettings } from '../node-settings.ts';
-import { printJson, printLine, printText, table, type Format } from '../output.ts';
+import { printJson, printLine, printText, table, type Format, printRows } from '../output.ts';
 
 /** Shown while no node is in a cluster yet. */
 const FIRST = {
@@ -90,10 +90,7 @@ function addLimits(program: Command): void {
 }
 
 function printLimits(format: Format, limits: object): void {
-  const rows = Object.entries(limits) as [string, number][];
-  if (format === 'json') printJson(limits);
-  else if (format === 'table') printText(table(['limit', 'value'], rows));
-  else for (const [name, value] of rows) printLine(`${name}\t${value}`);
+  printRows(format, limits, ['limit', 'value'], Object.entries(limits));
 }
 
 export function addLevelCommands(program: Command): void {

@@ -7,7 +7,7 @@ import type { LockDetails, LockQueueEntry, Registry, SessionDetails } from '../.
 import { numberOption, withClient, limitOption } from '../context.ts';
 import { examples } from '../help.ts';
 import { AT, findPointInTime, noteUnknown } from '../point-in-time.ts';
-import { metadataJson, printResult, type Row, valueAsText } from '../output.ts';
+import { printResult, type Row, valueAsText, bytesJson } from '../output.ts';
 import { printList, type ListLayout } from '../streams/print-list.ts';
 import { clientJson, clientText } from '../locks/session-text.ts';
 import { withUsers, type OfUser } from '../locks/session-users.ts';
@@ -47,7 +47,7 @@ function queueEntryJson(
     ageMs: ageOf(queueEntry),
     heldMs: heldMs.get(token) ?? null,
     remainingMs: remainingMs ?? null,
-    ...metadataJson(metadata),
+    ...bytesJson('metadata', metadata),
     ...clientJson(sessions.get(session)),
   };
 }

@@ -7,7 +7,7 @@ import type { Lock, LockOptions, Registry } from '../../client/index.ts';
 import { durationOption, numberOption, withClient } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { type Format, printJson, printLine, printResult, printText, table } from '../output.ts';
+import { type Format, printResult, printRows } from '../output.ts';
 import { CONFLICT_OPTION, conflictCode, waitOptions } from '../locks/lock-conflict.ts';
 import { runUnderLock, withGuard, interruptibly } from '../locks/under-lock.ts';
 
@@ -141,10 +141,9 @@ async function lockAndLeave(
 
 function printLock(format: Format, lock: Lock, ttlMs: number): void {
   const { name, session, token } = lock;
-  if (format === 'json') printJson({ name, session, token, ttlMs });
-  else if (format === 'table') {
-    printText(table(['name', 'session', 'token', 'ttl ms'], [[name, session, token, ttlMs]]));
-  } else printLine(`session=${session} token=${token}`);
+  const json = { name, session, token, ttlMs };
+  const lines = [[`session=${session} token=${token}`]];
+  printRows(format, json, ['name', 'session', 'token', 'ttl ms'], [Object.values(json)], lines);
 }
 
 function addUnlock(program: Command): void {

@@ -7,7 +7,7 @@ import type { KnownNode } from '../status/cluster-status.ts';
 import { loginTarget } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { printJson, printLine, printText, table } from '../output.ts';
+import { printRows } from '../output.ts';
 
 interface NodeLevel extends KnownNode {
   readonly level: string | null;
@@ -42,10 +42,8 @@ ${examples('holdfast log-level', 'holdfast log-level debug --node b', 'holdfast 
         }),
       );
       const rows = levels.map((one) => [one.id, one.endpoint, one.level, one.problem]);
-      if (options.format === 'json') printJson(levels);
-      else if (options.format === 'table') {
-        printText(table(['id', 'endpoint', 'level', 'note'], rows));
-      } else for (const one of levels) printLine(`${one.id}\t${one.level ?? '-'}`);
+      const lines = levels.map((one) => [one.id, one.level]);
+      printRows(options.format, levels, ['id', 'endpoint', 'level', 'note'], rows, lines);
       checkAllResponded(levels);
     });
 }

@@ -7,6 +7,7 @@ import {
   nodeStatuses,
   checkNoneMissing,
   checkAnyResponded,
+  statusesAt,
 } from '../status/cluster-status.ts';
 import { clientTarget, withClient } from '../context.ts';
 import { rejected } from '../exit.ts';
@@ -134,10 +135,9 @@ async function membersNeedingCode(
   target: ConnectOptions,
   name: string,
 ): Promise<readonly string[]> {
-  const { statusOf } = await import('../../client/index.ts');
-  const members = membersIn(await statusOf(target));
+  const members = membersIn(await statusesAt(target));
   const endpoints = members.map(({ endpoint }) => endpoint);
-  const statuses = endpoints.length === 0 ? [] : await statusOf({ ...target, endpoints });
+  const statuses = await statusesAt(target, endpoints);
   return statuses.flatMap(({ status, error }, i) => {
     const { id } = members[i]!;
     if (status === undefined)

@@ -5,7 +5,7 @@ import type { MapEvent } from '../../client/index.ts';
 import { numberOption, withClient, limitOption } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { printJson, printLine, valueForPeople, valueText, type Format } from '../output.ts';
+import { printJson, printLine, valueForPeople, type Format, bytesJson } from '../output.ts';
 import { printEvents } from '../streams/print-events.ts';
 
 interface WatchFlags {
@@ -14,16 +14,15 @@ interface WatchFlags {
   readonly count?: string;
 }
 
-function valueJson(value: Uint8Array): object {
-  const text = valueText(value);
-  if (text !== undefined) return { value: text };
-  return { value: Buffer.from(value).toString('base64'), valueEncoding: 'base64' };
-}
-
 function printEvent(format: Format, event: MapEvent<Uint8Array>): void {
   const { type, key, revision } = event;
   if (format === 'json') {
-    printJson({ type, revision, key, ...(event.type === 'put' ? valueJson(event.value) : {}) });
+    printJson({
+      type,
+      revision,
+      key,
+      ...(event.type === 'put' && bytesJson('value', event.value)),
+    });
     return;
   }
   const value = event.type === 'put' ? `\t${valueForPeople(event.value)}` : '';

@@ -5,7 +5,7 @@
 import type { Command } from 'commander';
 import { clientTarget } from '../context.ts';
 import { examples } from '../help.ts';
-import { printJson, printLine } from '../output.ts';
+import { printResult } from '../output.ts';
 
 export function addMemberToken(member: Command): void {
   member
@@ -28,7 +28,6 @@ ${examples(
       const { options, target } = await clientTarget(command);
       const { joinToken } = await import('../../client/index.ts');
       const token = await joinToken(id, target);
-      if (options.format === 'json') printJson({ id, token });
-      else printLine(token);
+      printResult(options.format, { id, token }, token);
     });
 }

@@ -6,7 +6,7 @@ import { numberOption, ttlOption, withClient } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { AT, dateText, findPointInTime, noteUnknown, type PointInTime } from '../point-in-time.ts';
-import { metadataJson, printJson, printResult, type Row } from '../output.ts';
+import { printJson, printResult, type Row, bytesJson } from '../output.ts';
 import { layoutOf, printList, type ListLayout } from '../streams/print-list.ts';
 import { withUsers, type OfUser } from '../locks/session-users.ts';
 
@@ -15,7 +15,7 @@ type Shown = SessionDetails & OfUser;
 function sessionJson(shown: Shown): Record<string, unknown> {
   const { metadata, sinceClusterTime: openedAt, untilClusterTime: endedAt, ...rest } = shown;
   const session = { ...rest, openedAt, endedAt };
-  return metadata.length === 0 ? session : { ...session, ...metadataJson(metadata) };
+  return metadata.length === 0 ? session : { ...session, ...bytesJson('metadata', metadata) };
 }
 
 /** Name, host and pid of the client that opened the session. etcd clients send no pid. */

@@ -14,7 +14,7 @@ import { clientTarget, durationOption, loginTarget } from '../context.ts';
 import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { machineNote } from '../machines/machine-notes.ts';
-import { printJson, printText, table } from '../output.ts';
+import { printJson, printText, table, type Row } from '../output.ts';
 import { clusterConflictIn, hasLeader, isReady, missingIn } from '../status/status-rows.ts';
 import { readyRows, settledRows, type StatusRow } from '../status/status-rows.ts';
 
@@ -81,12 +81,6 @@ function replicaOf({ status, listed }: StatusRow): ReplicaFields | undefined {
     otherCluster: status?.replica?.otherCluster || null,
     ...(status?.replica?.recovery && { recovery: status.replica.recovery }),
   };
-}
-
-/** Returns the cells REPLICA, such as `voter` or `standby, filling`, and ZONE. */
-function replicaCells(row: StatusRow): (string | null)[] {
-  const { role = null, zone = null, state = null } = replicaOf(row) ?? {};
-  return [state === 'filling' || state === 'leaving' ? `${role}, ${state}` : role, zone];
 }
 
 /**
@@ -182,50 +176,48 @@ function machinesText(machines: readonly MachineReport[] = []): string | null {
  * Columns that the table omits for a cluster of replicas, where their values have up to 16 digits.
  * The JSON output keeps them.
  */
-const WIDE: ReadonlySet<string> = new Set(['term', 'commit', 'snapshot', 'revision']);
+const WIDE = ['term', 'commit', 'snapshot', 'revision'];
 
 function statusTable(endpoints: readonly StatusRow[]): string {
   const hasReplicas = endpoints.some((row) => replicaOf(row) !== undefined);
-  const roles = hasReplicas ? ['role', 'replica', 'zone'] : ['role'];
-  const first = ['id', 'endpoint', ...roles, 'term', 'leader', 'commit', 'applied', 'snapshot'];
   // Show the column MACHINES only if needed, since most clusters have no state machines.
   const hasMachines = endpoints.some(({ status }) => machinesText(status?.machines) !== null);
-  const machines = hasMachines ? ['machines'] : [];
-  const last = ['revision', 'store', 'release', 'level', 'state', ...machines, 'ready', 'note'];
-  const header = [...first, ...last];
-  const rows = endpoints.map((one) => {
-    const { endpoint, status } = one;
-    const note = noteOf(one);
-    const role = status?.role.replace('preCandidate', 'pre-candidate') ?? 'unreachable';
-    const named = [one.id ?? null, endpoint, role, ...(hasReplicas ? replicaCells(one) : [])];
-    const unknown = (count: number): null[] =>
-      Array.from({ length: header.length - named.length - count }, () => null);
-    if (status === undefined) return [...named, ...unknown(1), note];
-    const ready = readyText(isReady(one));
-    return isSpare(one)
-      ? [...named, null, status.leader || null, ...unknown(4), ready, note]
-      : [
-          ...named,
-          status.term,
-          status.leader === '' ? null : status.leader,
-          status.commitIndex,
-          status.appliedIndex,
-          status.snapshotIndex,
-          status.revision,
-          status.store,
-          status.level?.release ?? null,
-          status.level?.level ?? null,
-          stateText(status.state),
-          ...machines.map(() => machinesText(status.machines)),
-          ready,
-          note,
-        ];
-  });
-  const isShown = (_cell: unknown, i: number): boolean => !hasReplicas || !WIDE.has(header[i]!);
-  return table(
-    header.filter(isShown),
-    rows.map((row) => row.filter(isShown)),
-  );
+  const hidden = [
+    ...(hasReplicas ? WIDE : ['replica', 'zone']),
+    ...(hasMachines ? [] : ['machines']),
+  ];
+  const cells = endpoints.map(cellsOf);
+  const header = Object.keys(cells[0] ?? {}).filter((name) => !hidden.includes(name));
+  const rows = cells.map((row) => header.map((name) => row[name]));
+  return table(header, rows);
+}
+
+/** Returns the cells of a row by their columns, in the table's order. */
+function cellsOf(row: StatusRow): Record<string, Row[number]> {
+  const { id, endpoint, status } = row;
+  const { role, zone, state } = replicaOf(row) ?? {};
+  const node = isSpare(row) ? undefined : status;
+  const isChanging = state === 'filling' || state === 'leaving';
+  return {
+    id,
+    endpoint,
+    role: status?.role.replace('preCandidate', 'pre-candidate') ?? 'unreachable',
+    replica: isChanging ? `${role}, ${state}` : role,
+    zone,
+    term: node?.term,
+    leader: status?.leader || null,
+    commit: node?.commitIndex,
+    applied: node?.appliedIndex,
+    snapshot: node?.snapshotIndex,
+    revision: node?.revision,
+    store: node?.store,
+    release: node?.level?.release,
+    level: node?.level?.level,
+    state: stateText(node?.state),
+    machines: machinesText(node?.machines),
+    ready: status && readyText(isReady(row)),
+    note: noteOf(row),
+  };
 }
 
 /** A range of local ports has more of them than replicas. */

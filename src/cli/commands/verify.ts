@@ -17,7 +17,7 @@ import type {
 import { durationOption, numberOption, withClient } from '../context.ts';
 import { EXIT, ExitError, rejected } from '../exit.ts';
 import { examples } from '../help.ts';
-import { printJson, printLine, printText, table, type Format } from '../output.ts';
+import { printJson, printLine, printText, table, type Format, bytesJson } from '../output.ts';
 import { startProgress } from '../streams/progress.ts';
 
 interface VerifyFlags {
@@ -262,31 +262,19 @@ function checkCompared({ members }: Verification, lead: string): void {
   );
 }
 
-function differenceJson({
-  key,
-  keyBytes,
-  name,
-  kind,
-  expected,
-  found,
-}: ReplicaDifference): Record<string, unknown> {
-  const isText = Buffer.from(key).equals(keyBytes);
-  const named = isText
-    ? { key, name, kind }
-    : { key: Buffer.from(keyBytes).toString('base64'), keyEncoding: 'base64', name, kind };
+function differenceJson(difference: ReplicaDifference): Record<string, unknown> {
+  const { keyBytes, name, kind, expected, found } = difference;
   return {
-    ...named,
+    ...bytesJson('key', keyBytes),
+    name,
+    kind,
     ...(expected !== undefined && { expected: recordJson(expected) }),
     ...(found !== undefined && { found: recordJson(found) }),
   };
 }
 
 function recordJson({ modRevision, value }: ReplicaRecord): Record<string, unknown> {
-  if (value === undefined) return { modRevision };
-  const text = Buffer.from(value).toString();
-  if (Buffer.from(text).equals(value)) return { modRevision, value: text };
-  const base64 = Buffer.from(value).toString('base64');
-  return { modRevision, value: base64, valueEncoding: 'base64' };
+  return { modRevision, ...(value && bytesJson('value', value)) };
 }
 
 /** Formats one node's record of a key, such as `revision 12: "good"`. */

@@ -10,6 +10,7 @@ import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, recordJson, valueForPeople } from '../output.ts';
 import { printEvents } from '../streams/print-events.ts';
+import { choiceOption } from '../option-values.ts';
 
 type Item = WatchEvent | WatchProgress;
 
@@ -52,15 +53,14 @@ function watchOptions(prefix: string | undefined, flags: Flags): WatchOptions {
   if (range !== undefined && range.length > 2) {
     throw usageError('--range takes a first key and an optional exclusive end key');
   }
-  if (events !== undefined && events !== 'put' && events !== 'delete') {
-    throw usageError(`--events takes put or delete, not '${events}'`);
-  }
   const [start, end] = range ?? [];
   return {
     ...(prefix === undefined ? {} : { prefix }),
     ...(start === undefined ? {} : { start }),
     ...(end === undefined ? {} : { end }),
-    ...(events === undefined ? {} : { events }),
+    ...(events === undefined
+      ? {}
+      : { events: choiceOption('--events', ['put', 'delete'], events) }),
     ...(flags.from === undefined ? {} : { from: numberOption('--from', flags.from) }),
     previous: flags.previous === true,
   };

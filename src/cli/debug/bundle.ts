@@ -2,7 +2,7 @@
 import { messageOf, RELEASE } from '../../base/index.ts';
 import type { ConnectOptions, EndpointStatus } from '../../client/index.ts';
 import type { Diagnostic } from '../../protocol/index.ts';
-import { isSpare, nodesIn, type KnownNode } from '../status/cluster-status.ts';
+import { isSpare, nodesIn, type KnownNode, statusesAt } from '../status/cluster-status.ts';
 import type { PackedFile } from './archive.ts';
 
 export interface BundledNode extends KnownNode {
@@ -24,11 +24,10 @@ export async function collectBundle(
   statuses: readonly EndpointStatus[],
   durationMs: number,
 ): Promise<Bundle> {
-  const { statusOf } = await import('../../client/index.ts');
   const collected = await Promise.all(
     nodesIn(statuses).map(async (node) => {
       const here = { ...target, endpoints: [node.endpoint] };
-      const [now] = await statusOf(here);
+      const [now] = await statusesAt(here);
       if (now?.status === undefined) {
         const problem = `it does not respond: ${now?.error}`;
         return { node: { ...node, problem }, files: [] };

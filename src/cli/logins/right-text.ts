@@ -2,6 +2,7 @@
 import type { GrantDetails, ClusterPermission, RoleDetails, Verb } from '../../client/index.ts';
 import { usageError } from '../exit.ts';
 import type { Row } from '../output.ts';
+import { choiceOption } from '../option-values.ts';
 
 type NameKind = GrantDetails['kind'];
 
@@ -20,7 +21,7 @@ const VERBS: Readonly<Record<string, readonly Verb[]>> = {
   lock: ['lock'],
   readwrite: ['read', 'write'],
 };
-const KINDS: readonly string[] = ['keys', 'maps', 'tables', 'machines', 'queues'];
+const KINDS: readonly NameKind[] = ['keys', 'maps', 'tables', 'machines', 'queues'];
 const SINGULAR: Readonly<Record<NameKind, string>> = {
   keys: 'key',
   maps: 'map',
@@ -79,8 +80,7 @@ export function rightIn(
   if (name === undefined) {
     throw usageError(`${what} takes a prefix, such as jobs/, or '' for all ${kind}`);
   }
-  if (!KINDS.includes(kind)) throw usageError(`--kind takes ${KINDS.join(', ')}, not '${kind}'`);
-  const names = { to, kind: kind as NameKind };
+  const names = { to, kind: choiceOption('--kind', KINDS, kind) };
   if (key) return { ...names, key: name };
   if (!name.endsWith('*')) return { ...names, prefix: name };
   const prefix = name.slice(0, -1);

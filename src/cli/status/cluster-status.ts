@@ -2,6 +2,15 @@ import { FIRST_LEVEL, type ReplicaSummary } from '../../base/index.ts';
 import type { ConnectOptions, EndpointStatus, StatusReport } from '../../client/index.ts';
 import { CHECK_NODES, EXIT, ExitError, rejected } from '../exit.ts';
 
+/** Asks each of the endpoints, which may be none. The client is loaded only now: see `withClient`. */
+export async function statusesAt(
+  target: ConnectOptions,
+  endpoints: readonly string[] = target.endpoints,
+): Promise<readonly EndpointStatus[]> {
+  const { statusOf } = await import('../../client/index.ts');
+  return endpoints.length === 0 ? [] : await statusOf({ ...target, endpoints });
+}
+
 /** Returns the cluster level in a status. A node that is in no cluster yet reports none. */
 export function levelIn({ level }: StatusReport): number {
   return level?.level ?? FIRST_LEVEL;
@@ -32,12 +41,11 @@ export function isSpare({ status }: Pick<EndpointStatus, 'status'>): boolean {
  * cluster's members instead.
  */
 export async function nodeStatuses(target: ConnectOptions): Promise<readonly EndpointStatus[]> {
-  const { statusOf } = await import('../../client/index.ts');
-  const statuses = await statusOf(target);
+  const statuses = await statusesAt(target);
   const spare = statuses.find(isSpare)?.status;
   if (spare === undefined) return statuses;
   const endpoints = membersIn(statuses).map(({ endpoint }) => endpoint);
-  if (endpoints.length > 0) return await statusOf({ ...target, endpoints });
+  if (endpoints.length > 0) return await statusesAt(target, endpoints);
   const text = `${spare.id} is a spare, which holds no data until it is needed: ${spare.unhealthy}`;
   throw rejected('no-leader', `${text}; try again, or give another node with --endpoints`);
 }
@@ -90,8 +98,7 @@ export function nodesIn(statuses: readonly EndpointStatus[]): readonly KnownNode
 
 /** Requests the status of each endpoint, without logging in. Throws if no endpoint responds. */
 export async function reachedStatuses(target: ConnectOptions): Promise<readonly EndpointStatus[]> {
-  const { statusOf } = await import('../../client/index.ts');
-  const statuses = await statusOf(withoutLogin(target));
+  const statuses = await statusesAt(withoutLogin(target));
   checkAnyResponded(statuses);
   return statuses;
 }

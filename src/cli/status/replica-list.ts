@@ -1,8 +1,8 @@
 /** What `member list` prints for a cluster of replicas. */
-import { oneLine, printable } from '../../base/index.ts';
+import { oneLine } from '../../base/index.ts';
 import type { ConnectOptions, MemberStatus } from '../../client/index.ts';
-import { replicasIn, withoutLogin } from './cluster-status.ts';
-import { printJson, printLine, printText, table, type Format } from '../output.ts';
+import { replicasIn, withoutLogin, statusesAt } from './cluster-status.ts';
+import { type Format, printRows } from '../output.ts';
 
 /**
  * Prints the replicas and returns true. Returns false without printing a list if the cluster has
@@ -13,15 +13,13 @@ export async function listReplicas(
   members: readonly MemberStatus[],
   format: Format,
 ): Promise<boolean> {
-  const { statusOf } = await import('../../client/index.ts');
   const anonymous = withoutLogin(target);
-  const named = await statusOf(anonymous);
+  const named = await statusesAt(anonymous);
   const own = named.flatMap(({ status }) => status?.replica ?? []);
   if (own.length === 0) return false;
   // Only the leader knows the spares.
   const endpoints = [...new Set(named.flatMap(({ status }) => status?.leaderAddress || []))];
-  const leaders = endpoints.length === 0 ? [] : await statusOf({ ...anonymous, endpoints });
-  const statuses = [...leaders, ...named];
+  const statuses = [...(await statusesAt(anonymous, endpoints)), ...named];
   const replicas = replicasIn(statuses).map((replica) => {
     return { ...members.find(({ id }) => id === replica.id), ...replica };
   });
@@ -35,15 +33,7 @@ export async function listReplicas(
   }
   // No leader has reported the replicas yet, or the leader is a node with fixed peers.
   if (replicas.length === 0) return false;
-  const rows = replicas.map(({ id, address, role, zone, state }) => [
-    id,
-    address,
-    role,
-    zone || '-',
-    state,
-  ]);
-  if (format === 'json') printJson(replicas);
-  else if (format === 'table') printText(table(['id', 'address', 'role', 'zone', 'state'], rows));
-  else for (const row of rows) printLine(row.map(printable).join('\t'));
+  const rows = replicas.map((one) => [one.id, one.address, one.role, one.zone || '-', one.state]);
+  printRows(format, replicas, ['id', 'address', 'role', 'zone', 'state'], rows);
   return true;
 }

@@ -2,7 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { memberAt, namesMemberAt, type ReplicaSummary, isReplicaReady } from '../../base/index.ts';
 import type { ConnectOptions, EndpointStatus } from '../../client/index.ts';
-import { membersIn, replicasIn, withoutLogin, type KnownNode } from './cluster-status.ts';
+import {
+  membersIn,
+  replicasIn,
+  withoutLogin,
+  type KnownNode,
+  statusesAt,
+} from './cluster-status.ts';
 import { rejected } from '../exit.ts';
 
 export interface StatusRow extends EndpointStatus {
@@ -143,40 +149,27 @@ async function pollRows(
  * looked up in every poll, since the given endpoints may have been down before.
  */
 async function rowsOf(target: ConnectOptions, all: boolean): Promise<readonly StatusRow[]> {
-  const named = await withStatusesOf(target.endpoints, [], target);
+  const named = await statusesAt(target);
   const members = membersIn(named);
   if (!all || members.length === 0)
     return named.map((one) => rowOf(one, members, replicasIn(named)));
-  const ofMembers = await withStatusesOf(
-    members.map(({ endpoint }) => endpoint),
-    named,
-    target,
-  );
+  const ofMembers = await withStatusesOf(members, named, target);
   const replicas = replicasIn(ofMembers);
   const nodes = [...members, ...otherReplicas(ofMembers, members)];
-  const statuses = await withStatusesOf(
-    nodes.map(({ endpoint }) => endpoint),
-    ofMembers,
-    target,
-  );
-  return nodes.map(({ endpoint }) =>
-    rowOf(
-      statuses.find((one) => one.endpoint === endpoint)!,
-      members,
-      replicas,
-    ),
-  );
+  const statuses = await withStatusesOf(nodes, ofMembers, target);
+  const ofNodes = nodes.map(({ endpoint }) => statuses.find((one) => one.endpoint === endpoint)!);
+  return ofNodes.map((one) => rowOf(one, members, replicas));
 }
 
-/** Returns `known`, plus the statuses of the `wanted` endpoints that it lacks. */
+/** Returns `known`, plus the statuses of the `wanted` nodes that it lacks. */
 async function withStatusesOf(
-  wanted: readonly string[],
+  wanted: readonly KnownNode[],
   known: readonly EndpointStatus[],
   target: ConnectOptions,
 ): Promise<readonly EndpointStatus[]> {
-  const { statusOf } = await import('../../client/index.ts');
-  const endpoints = wanted.filter((one) => !known.some(({ endpoint }) => endpoint === one));
-  return endpoints.length === 0 ? known : [...known, ...(await statusOf({ ...target, endpoints }))];
+  const endpoints = wanted.map(({ endpoint }) => endpoint);
+  const lacking = endpoints.filter((one) => !known.some(({ endpoint }) => endpoint === one));
+  return [...known, ...(await statusesAt(target, lacking))];
 }
 
 /** The spares, and replicas that the leader does not know, such as those of another cluster. */

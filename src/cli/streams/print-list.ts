@@ -1,5 +1,5 @@
 /** Prints lists of any length. Only a table needs all rows before it can print the first. */
-import { printable, printableJson } from '../../base/index.ts';
+import { printableJson } from '../../base/index.ts';
 import type { RegistryRecord } from '../../client/index.ts';
 import {
   cellText,
@@ -11,6 +11,7 @@ import {
   writeOut,
   type Format,
   type Row,
+  lineText,
 } from '../output.ts';
 
 /** How the items of a list look in each format. An item may have several lines and rows. */
@@ -60,10 +61,6 @@ export async function printList<Item>(
       for (const line of layout.lines(item)) await writeOut(`${lineText(line)}\n`);
     }
   }
-}
-
-function lineText(fields: Row): string {
-  return fields.map((field) => printable(String(field ?? '-'))).join('\t');
 }
 
 /** The layout for a list of records with their values. */
