@@ -1,5 +1,5 @@
 /** The common part of all client commands: the global options, and a connected client. */
-import type { Command } from 'commander';
+import { Command } from 'commander';
 import type { ConnectOptions, Discover, HoldfastClient } from '../client/index.ts';
 import { HoldfastError, parseAddresses, parseDiscover } from '../base/index.ts';
 import { withoutLogin, statusesAt } from './status/cluster-status.ts';
@@ -20,7 +20,7 @@ export { durationOption, limitOption, numberOption, ttlOption } from './option-v
 
 const DEFAULT_ENDPOINTS = '127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402';
 
-export interface GlobalOptions {
+interface GlobalOptions {
   /**
    * The nodes' addresses. With `discover`, they are the result of a lookup at the command's start.
    */
@@ -31,8 +31,8 @@ export interface GlobalOptions {
 }
 
 /** Adds the options every client command takes. */
-export function withGlobalOptions(program: Command): Command {
-  const options = program
+export function withGlobalOptions(program: HoldfastCommand): HoldfastCommand {
+  program
     .option(
       '--endpoints <list>',
       'nodes of the cluster to connect to (host:port,...); or set HOLDFAST_ENDPOINTS',
@@ -63,7 +63,7 @@ export function withGlobalOptions(program: Command): Command {
       "name to expect in the nodes' certificates, if not their host name; or set " +
         'HOLDFAST_TLS_SERVER_NAME',
     );
-  return withLoginOptions(options);
+  return withLoginOptions(program);
 }
 
 /** The output format alone, for commands that need no connection. */
@@ -165,11 +165,13 @@ export function sessionFlag({ session }: SessionFlag): { session?: number } {
   return session === undefined ? {} : { session: numberOption('--session', session) };
 }
 
-export interface ClientContext {
-  readonly client: HoldfastClient;
-  readonly options: GlobalOptions;
+export interface ClientTarget extends GlobalOptions {
   /** The connect options, for commands that open their own connections to single nodes. */
   readonly target: ConnectOptions;
+}
+
+export interface ClientContext extends ClientTarget {
+  readonly client: HoldfastClient;
 }
 
 export interface ClientSetup {
@@ -181,24 +183,41 @@ export interface ClientSetup {
   readonly leader?: boolean;
 }
 
+/** A command of `holdfast`. Its subcommands are of the same class. */
+export class HoldfastCommand extends Command {
+  override createCommand(name?: string): HoldfastCommand {
+    return new HoldfastCommand(name);
+  }
+
+  /** The action of a command that has nothing to check before `withClient`. */
+  clientAction<Args extends unknown[]>(
+    body: (context: ClientContext, ...args: Args) => Promise<void>,
+    setup?: ClientSetup,
+  ): this {
+    return this.action((...args) =>
+      withClient(this, (context) => body(context, ...(args as Args)), setup),
+    );
+  }
+}
+
 /** Connects, runs `body`, and always closes the client. */
 export async function withClient<T>(
   command: Command,
   body: (context: ClientContext) => Promise<T>,
   setup: ClientSetup = {},
 ): Promise<T> {
-  const { options, target } = await loginTarget(command);
+  const given = await loginTarget(command);
   // Imported lazily: loading the client takes most of the start-up time, and help or usage errors
   // do not need it.
   const { connect } = await import('../client/index.ts');
-  const { discover } = options;
+  const { discover, target } = given;
   // Pass `discover` on, so that a long-running command can find new nodes when its nodes are gone.
   const where =
     setup.leader === true ? { endpoints: await leaderOr(target) } : discover && { discover };
   let client: HoldfastClient | undefined;
   try {
     client = await connect({ ...target, ...where, exactlyOnce: setup.exactlyOnce ?? false });
-    return await body({ client, options, target });
+    return await body({ ...given, client });
   } catch (error) {
     throw await withOwnDefects(error, target.tls, clientFiles(command.optsWithGlobals()));
   } finally {
@@ -235,25 +254,23 @@ function nameOf(command: Command): string {
 }
 
 /** Like `clientTarget`, but `target` includes the user's credentials. */
-export async function loginTarget(command: Command): ReturnType<typeof clientTarget> {
-  const { options, target } = await clientTarget(command);
-  return { options, target: { ...target, ...(await readLogin(command, target)) } };
+export async function loginTarget(command: Command): Promise<ClientTarget> {
+  const { target, ...options } = await clientTarget(command);
+  return { ...options, target: { ...target, ...(await readLogin(command, target)) } };
 }
 
 /**
  * Parses the global options. `target` holds the options for `connect`, without credentials, which
  * is enough to request a status.
  */
-export async function clientTarget(
-  command: Command,
-): Promise<{ readonly options: GlobalOptions; readonly target: ConnectOptions }> {
+export async function clientTarget(command: Command): Promise<ClientTarget> {
   const flags = command.optsWithGlobals<GlobalFlags>();
   const options = await globalOptions(command, flags);
   const tls = await clientTls(flags);
   const { endpoints, timeoutMs: requestTimeout } = options;
   const name = nameOf(command);
   const target = { endpoints, requestTimeout, name, ...(tls === undefined ? {} : { tls }) };
-  return { options, target };
+  return { ...options, target };
 }
 
 /** Returns the name of the service whose running replicas a command addresses. */

@@ -1,6 +1,6 @@
 /** The `holdfast` program with all its commands. */
 import { readFileSync } from 'node:fs';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { checkSpelling } from '../settings/spelling.ts';
 import { FLAG_NAMES, OTHER_VARIABLES } from '../settings/table.ts';
 import { ownVariables, variableOf } from '../settings/variable-names.ts';
@@ -38,14 +38,14 @@ import { addTxnCommands } from './commands/txn.ts';
 import { addUserCommands } from './commands/users.ts';
 import { addVerifyCommand } from './commands/verify.ts';
 import { addWatchCommand } from './commands/watch.ts';
-import { withGlobalOptions } from './context.ts';
+import { withGlobalOptions, HoldfastCommand } from './context.ts';
 
 const FIRST_HEADING = 'Start here:';
 /** The commands that the help lists first, instead of in their groups. */
 const FIRST = new Set(['dev', 'put', 'get', 'delete', 'list', 'watch', 'lock', 'status']);
 
 /** The headings of the help, in its order, each with the functions that add its commands. */
-const GROUPS: Readonly<Record<string, readonly ((program: Command) => void)[]>> = {
+const GROUPS: Readonly<Record<string, readonly ((program: HoldfastCommand) => void)[]>> = {
   [FIRST_HEADING]: [addDevCommand],
   'Keys and their history:': [addKeyCommands, addTxnCommands, addWatchCommand, addChangesCommand],
   'Locks and sessions:': [
@@ -91,7 +91,7 @@ async function checkVariables(): Promise<void> {
 }
 
 export function createProgram(): Command {
-  const program = withGlobalOptions(new Command('holdfast'))
+  const program = withGlobalOptions(new HoldfastCommand('holdfast'))
     .description(
       'A replicated locking registry: keys, locks with fencing tokens, sessions, watches.',
     )

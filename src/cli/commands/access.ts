@@ -1,8 +1,7 @@
 /** The commands auth and whoami: whether clients have to log in, and this client's identity. */
-import type { Command } from 'commander';
 import type { Identity, Registry, SessionDetails } from '../../client/index.ts';
 import { nodeStatuses } from '../status/cluster-status.ts';
-import { withClient, type ClientContext } from '../context.ts';
+import type { ClientContext, HoldfastCommand } from '../context.ts';
 import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printResult, printText, table } from '../output.ts';
@@ -67,7 +66,7 @@ interface EnableFlags {
 }
 
 async function enable(context: ClientContext, { yes, guestRole }: EnableFlags): Promise<void> {
-  const { client, options } = context;
+  const { client, format } = context;
   const { access } = client.registry;
   checkAuthenticated(await access.whoami());
   const warning = await nodeWarning(context);
@@ -86,10 +85,10 @@ async function enable(context: ClientContext, { yes, guestRole }: EnableFlags): 
   const guestRoles = guestRole ?? [];
   await access.enableAuth({ guestRoles });
   const ended = sessions.map(({ id }) => id);
-  printResult(options.format, { isOpen: false, guestRoles, sessions: ended }, 'OK');
+  printResult(format, { isOpen: false, guestRoles, sessions: ended }, 'OK');
 }
 
-function addEnable(parent: Command): void {
+function addEnable(parent: HoldfastCommand): void {
   parent
     .command('enable')
     .description('require clients to log in; you must be logged in as an admin')
@@ -103,30 +102,26 @@ sessions end within their TTL. Have them log in first, which works with authenti
 Several nodes need certificates first (--tls-ca), since any process could join them otherwise.
 ${examples('holdfast auth enable --user ops', 'holdfast auth enable --guest-role reader')}`,
     )
-    .action(async (flags: EnableFlags, command: Command) => {
-      await withClient(command, (context) => enable(context, flags));
-    });
+    .clientAction(enable);
 }
 
-function addStatus(parent: Command): void {
+function addStatus(parent: HoldfastCommand): void {
   parent
     .command('status')
     .description('show whether clients have to log in')
     .addHelpText('after', examples('holdfast auth status'))
-    .action(async (_flags: object, command: Command) => {
-      await withClient(command, async (context) => {
-        const { isOpen, guestRoles } = await context.client.registry.access.status();
-        const warning = (await nodeWarning(context)) ?? null;
-        if (context.options.format === 'json') return printJson({ isOpen, guestRoles, warning });
-        const left =
-          guestRoles.length === 0 ? 'nothing' : `what these roles permit: ${guestRoles.join(', ')}`;
-        printLine(
-          isOpen
-            ? 'authentication is disabled: every client has all permissions'
-            : `authentication is enabled: anonymous clients may do ${left}`,
-        );
-        if (warning !== null) warn(warning);
-      });
+    .clientAction(async (context) => {
+      const { isOpen, guestRoles } = await context.client.registry.access.status();
+      const warning = (await nodeWarning(context)) ?? null;
+      if (context.format === 'json') return printJson({ isOpen, guestRoles, warning });
+      const left =
+        guestRoles.length === 0 ? 'nothing' : `what these roles permit: ${guestRoles.join(', ')}`;
+      printLine(
+        isOpen
+          ? 'authentication is disabled: every client has all permissions'
+          : `authentication is enabled: anonymous clients may do ${left}`,
+      );
+      if (warning !== null) warn(warning);
     });
 }
 
@@ -138,43 +133,39 @@ const LOGIN_METHODS: Readonly<Record<Identity['login'], string>> = {
   certificate: 'logged in with a certificate',
 };
 
-function addWhoami(program: Command): void {
+function addWhoami(program: HoldfastCommand): void {
   program
     .command('whoami')
     .description('show the user that you are logged in as, and your permissions')
     .addHelpText('after', examples('holdfast whoami --user ada'))
-    .action(async (_flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const identity = await client.registry.access.whoami();
-        if (format === 'json') return printJson(identity);
-        const { user, login, roles, guestRoles } = identity;
-        printLine(user === undefined ? LOGIN_METHODS[login] : `${user}, ${LOGIN_METHODS[login]}`);
-        const rows = [
-          ...roles.flatMap((role) => rightRows(role).map((row) => [role.name, ...row])),
-          ...guestRoles.flatMap((role) => {
-            return rightRows(role).map((row) => [`${role.name} ${ANONYMOUS_LABEL}`, ...row]);
-          }),
-        ];
-        if (rows.length === 0) printLine('you have no permissions');
-        else printText(table(['role', 'may', 'on'], rows));
-      });
+    .clientAction(async ({ client, format }) => {
+      const identity = await client.registry.access.whoami();
+      if (format === 'json') return printJson(identity);
+      const { user, login, roles, guestRoles } = identity;
+      printLine(user === undefined ? LOGIN_METHODS[login] : `${user}, ${LOGIN_METHODS[login]}`);
+      const rows = [
+        ...roles.flatMap((role) => rightRows(role).map((row) => [role.name, ...row])),
+        ...guestRoles.flatMap((role) => {
+          return rightRows(role).map((row) => [`${role.name} ${ANONYMOUS_LABEL}`, ...row]);
+        }),
+      ];
+      if (rows.length === 0) printLine('you have no permissions');
+      else printText(table(['role', 'may', 'on'], rows));
     });
 }
 
-function addDisable(parent: Command): void {
+function addDisable(parent: HoldfastCommand): void {
   parent
     .command('disable')
     .description('give every client all permissions again, even without logging in')
     .addHelpText('after', examples('holdfast auth disable'))
-    .action(async (_flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        await client.registry.access.disableAuth();
-        printResult(format, { isOpen: true }, 'OK');
-      });
+    .clientAction(async ({ client, format }) => {
+      await client.registry.access.disableAuth();
+      printResult(format, { isOpen: true }, 'OK');
     });
 }
 
-export function addAccessCommands(program: Command): void {
+export function addAccessCommands(program: HoldfastCommand): void {
   const auth = program.command('auth').description('enable or disable authentication');
   addEnable(auth);
   addDisable(auth);

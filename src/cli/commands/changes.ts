@@ -159,7 +159,7 @@ ${examples(
       if (flags.at !== undefined && flags.follow === true) {
         throw usageError('--at and --follow exclude each other: --follow prints new changes');
       }
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const { registry } = client;
         const options = prefix === undefined ? {} : { prefix };
         const pointInTime = await findPointInTime(registry, flags.at);

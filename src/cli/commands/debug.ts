@@ -43,7 +43,7 @@ ${examples(
 )}`,
     )
     .action(async ({ output, duration }: DebugFlags, command: Command) => {
-      const { options, target } = await loginTarget(command);
+      const { format, target } = await loginTarget(command);
       const time = Date.now();
       const folder = `holdfast-debug-${new Date(time).toISOString().replaceAll(/[-:]|\.\d+/g, '')}`;
       const file = output ?? `${folder}.tar.gz`;
@@ -65,7 +65,7 @@ ${examples(
       if (toStdout) await writeOut(archive);
       else await save(file, archive);
       const line = `${file}: ${countText(nodes)} nodes, ${archive.length} bytes`;
-      if (!toStdout) printResult(options.format, { file, bytes: archive.length, nodes }, line);
+      if (!toStdout) printResult(format, { file, bytes: archive.length, nodes }, line);
       const incomplete = nodes.filter(({ problem }) => problem !== '');
       checkNoneMissing(
         incomplete.map(

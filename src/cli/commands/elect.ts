@@ -116,7 +116,7 @@ Examples:
         flags: ElectFlags,
         command: Command,
       ) => {
-        await withClient(command, async ({ client: { registry }, options: { format } }) => {
+        await withClient(command, async ({ client: { registry }, format }) => {
           if (flags.observe === true) {
             if (value !== undefined) throw usageError('elect takes a value or --observe, not both');
             await printEvents(

@@ -66,7 +66,7 @@ async function runImport(file: string, flags: ImportFlags, command: Command): Pr
   const { putRecords } = await import('../import/put-records.ts');
   await withClient(
     command,
-    async ({ client, options: { format } }) => {
+    async ({ client, format }) => {
       const started = performance.now();
       const totals = await putRecords(client.registry, list, {
         concurrency,

@@ -20,16 +20,11 @@ and never in a deploy script: after the loss of all disks it would begin an empt
 ${examples('holdfast init --discover dns:shop-replicas:7400 --cluster shop')}`,
     )
     .action(async (flags: { readonly cluster?: string }, command: Command) => {
-      const { options, target } = await clientTarget(command);
+      const { format, discover, target } = await clientTarget(command);
       const clusterName = clusterNameOf(flags);
-      const { discover } = options;
       const { initReplicas } = await import('../../embed/backends/replica/init.ts');
       const { leader, clusterId } = await initReplicas({ ...target, clusterName, discover, waits });
-      printResult(
-        options.format,
-        { clusterId, leader },
-        `${leader} leads the new cluster ${clusterId}`,
-      );
+      printResult(format, { clusterId, leader }, `${leader} leads the new cluster ${clusterId}`);
     });
 }
 

@@ -2,7 +2,7 @@
 import { Option, type Command } from 'commander';
 import { printable } from '../../base/index.ts';
 import type { FoundJob, Jobs, ListJobsOptions, QueueDetails } from '../../client/api/jobs.ts';
-import { withClient, type ClientContext, limitOption } from '../context.ts';
+import { withClient, type ClientContext, limitOption, type HoldfastCommand } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { itemsOf, jsonText } from '../machines/machine-context.ts';
@@ -50,7 +50,7 @@ function jobsOf(jobs: Jobs, filter: Filter, limit?: number): AsyncIterable<Found
   }, limit);
 }
 
-function addList(jobs: Command): void {
+function addList(jobs: HoldfastCommand): void {
   listCommand(jobs, 'list [queue]', 'list jobs; finished ones only with --state done')
     .addOption(new Option('--state <state>', 'list only these').choices(STATES))
     .addHelpText(
@@ -66,7 +66,7 @@ ${examples('holdfast jobs list -w table', 'holdfast jobs list mails --state dead
         [...JOB_COLUMNS, filter.state === 'done' ? 'result' : 'error'],
         jobRow,
       );
-      await withClient(command, ({ client, options: { format } }) =>
+      await withClient(command, ({ client, format }) =>
         printList(format, jobsOf(client.jobs, filter, limit), layout),
       );
     });
@@ -89,7 +89,7 @@ function printJob(job: FoundJob): void {
   }
 }
 
-function addShow(jobs: Command): void {
+function addShow(jobs: HoldfastCommand): void {
   jobs
     .command('show <id>')
     .description('show a job with its data, and its result or its error and stack')
@@ -103,7 +103,7 @@ ${examples('holdfast jobs show mails:1798513200000', 'holdfast jobs show mails -
     .action(async (id: string, { key }: { key?: string }, command: Command) => {
       if (id.includes(':') === (key !== undefined))
         throw usageError('give either an id from `holdfast jobs list`, or a queue and --key KEY');
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const job = await (key === undefined
           ? client.jobs.get(id)
           : client.jobs.queue(id).get(key));
@@ -132,7 +132,7 @@ const HELP = {
 
 type AllFlags = { readonly all?: string; readonly state: 'dead' | 'waiting' };
 
-function addSettlement(jobs: Command, action: keyof typeof HELP): void {
+function addSettlement(jobs: HoldfastCommand, action: keyof typeof HELP): void {
   const [done, description, reasons, hint] = HELP[action];
   jobs
     .command(`${action} [ids...]`)
@@ -154,7 +154,7 @@ ${examples(`holdfast jobs ${action} mails:1798513200000`, `holdfast jobs ${actio
       const ids = [...new Set(given)];
       if ((all !== undefined) === ids.length > 0)
         throw usageError('give either ids from `holdfast jobs list`, or --all QUEUE');
-      const settle = async ({ client, options }: ClientContext): Promise<void> => {
+      const settle = async ({ client, format }: ClientContext): Promise<void> => {
         // Read all ids first: a job that fails again returns at the end of the list.
         const found = all === undefined ? [] : jobsOf(client.jobs, { queue: all, state });
         for await (const { id, rule } of found) if (rule === undefined) ids.push(id);
@@ -165,7 +165,7 @@ ${examples(`holdfast jobs ${action} mails:1798513200000`, `holdfast jobs ${actio
           left.push(...batch.filter((_id, i) => !results[i]));
         }
         const count = ids.length - left.length;
-        printResult(options.format, { [done]: count, left }, `${count} ${done}`);
+        printResult(format, { [done]: count, left }, `${count} ${done}`);
         const more = left.length > 1 ? ` (nor ${left.length - 1} more)` : '';
         if (left.length === 0) return;
         const remedy = `See its state with \`holdfast jobs list\`. ${hint}`;
@@ -175,23 +175,23 @@ ${examples(`holdfast jobs ${action} mails:1798513200000`, `holdfast jobs ${actio
     });
 }
 
-function addRun(jobs: Command): void {
+function addRun(jobs: HoldfastCommand): void {
   jobs
     .command('run <schedule>')
     .description('add a run of a schedule now, and print its id without waiting for it')
     .addHelpText('after', examples('holdfast jobs run report'))
-    .action(async (name: string, _flags: object, command: Command) => {
-      const run = async ({ client, options }: ClientContext): Promise<void> => {
+    .clientAction(
+      async ({ client, format }, name: string) => {
         const result = await client.jobs.runNow(name);
-        printResult(options.format, result, result.id);
+        printResult(format, result, result.id);
         if (!result.added)
           process.stderr.write('No run was added: the printed id is that of an unfinished run.\n');
-      };
-      await withClient(command, run, { exactlyOnce: true });
-    });
+      },
+      { exactlyOnce: true },
+    );
 }
 
-export function addJobCommands(program: Command): void {
+export function addJobCommands(program: HoldfastCommand): void {
   const jobs = program
     .command('jobs')
     .description('show the queues and schedules that you may read, and manage their jobs')
@@ -204,14 +204,12 @@ would cost the majority: start the missing voter, or a worker in a client. It al
 are "overdue" after their default timeout, kept jobs that are "done", and "expired" dead letters.
 ${examples('holdfast jobs', 'holdfast jobs list mails --state dead', 'holdfast jobs run report')}`,
     )
-    .action(async (_flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const queues = await client.jobs.queues();
-        // `queues` accepts a caller who may only add jobs, but `list` rejects it.
-        if (queues.length === 0) await client.jobs.list({ limit: 1 });
-        if (format === 'json') printJson(queues);
-        else printText(table([...COLUMNS, 'note'], queues.map(rowOf)));
-      });
+    .clientAction(async ({ client, format }) => {
+      const queues = await client.jobs.queues();
+      // `queues` accepts a caller who may only add jobs, but `list` rejects it.
+      if (queues.length === 0) await client.jobs.list({ limit: 1 });
+      if (format === 'json') printJson(queues);
+      else printText(table([...COLUMNS, 'note'], queues.map(rowOf)));
     });
   addList(jobs);
   addShow(jobs);

@@ -8,6 +8,7 @@ import {
   type SessionFlag,
   sessionFlag,
   withClient,
+  type HoldfastCommand,
 } from '../context.ts';
 import { rejected, usageError, type ExitError } from '../exit.ts';
 import { examples } from '../help.ts';
@@ -70,7 +71,7 @@ function ttlFlag({ ttl }: TtlFlag): TtlFlag {
   return ttl === undefined ? {} : { ttl: `${ttlOption(ttl)}ms` };
 }
 
-function addPut(program: Command): void {
+function addPut(program: HoldfastCommand): void {
   program
     .command('put <key> <value>')
     .description('store a value ("-" reads it from stdin), and print OK and the new revision')
@@ -90,7 +91,7 @@ function addPut(program: Command): void {
       const ttl = ttlFlag(options);
       const holder = holderIn(options);
       const bytes = value === '-' ? await readStdin() : value;
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const keepTtl = options.keepTtl === true;
         const terms = { ...ttl, keepTtl, ephemeral: options.ephemeral === true };
         const record =
@@ -102,7 +103,7 @@ function addPut(program: Command): void {
     });
 }
 
-function addGet(program: Command): void {
+function addGet(program: HoldfastCommand): void {
   program
     .command('get <key>')
     .description('print only the value; exit 1 when there is no such key')
@@ -133,7 +134,7 @@ ${examples(
       }
       const given =
         options.revision === undefined ? 0 : numberOption('--revision', options.revision);
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const { revision = given } = (await findPointInTime(client.registry, options.at)) ?? {};
         const record = await client.registry.get(key, { consistency, revision });
         if (record === undefined) throw notFound(key);
@@ -148,7 +149,7 @@ interface DeleteOptions extends HolderFlags {
   readonly prefix?: boolean;
 }
 
-function addDelete(program: Command): void {
+function addDelete(program: HoldfastCommand): void {
   program
     .command('delete <key>')
     .alias('del')
@@ -168,7 +169,7 @@ function addDelete(program: Command): void {
       if (holder !== undefined && options.prefix === true) {
         throw usageError('--token is for the key of one lock: give it without --prefix');
       }
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         if (options.prefix === true) {
           const deleted = await client.registry.deletePrefix(key, sessionFlag(options));
           printResult(format, { deleted }, String(deleted));
@@ -184,7 +185,7 @@ function addDelete(program: Command): void {
     });
 }
 
-function addIncrement(program: Command): void {
+function addIncrement(program: HoldfastCommand): void {
   program
     .command('increment <key> [by]')
     .description('add to a whole number, 1 by default, and print the sum; no key counts as 0')
@@ -197,14 +198,14 @@ function addIncrement(program: Command): void {
     .action(async (key: string, by = '1', flags: SessionFlag & TtlFlag, command: Command) => {
       if (!/^-?\d+$/.test(by)) throw usageError(`increment takes a whole number, not '${by}'`);
       const terms = { ...ttlFlag(flags), ...sessionFlag(flags) };
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const sum = await client.registry.increment(key, Number(by), terms);
         printResult(format, { sum }, String(sum));
       });
     });
 }
 
-function addExpire(program: Command): void {
+function addExpire(program: HoldfastCommand): void {
   program
     .command('expire <key> <ttl>')
     .description('give a key a new TTL; exit 1 when there is no such key')
@@ -212,7 +213,7 @@ function addExpire(program: Command): void {
     .addHelpText('after', examples('holdfast expire logins/7 30m'))
     .action(async (key: string, ttl: string, flags: SessionFlag, command: Command) => {
       const ttlMs = ttlOption(ttl, 'expire');
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const exists = await client.registry.expire(key, `${ttlMs}ms`, sessionFlag(flags));
         if (!exists) throw notFound(key);
         printResult(format, { key, ttlMs }, 'OK');
@@ -220,22 +221,20 @@ function addExpire(program: Command): void {
     });
 }
 
-function addPersist(program: Command): void {
+function addPersist(program: HoldfastCommand): void {
   program
     .command('persist <key>')
     .description("remove a key's TTL; exit 1 when there is no such key")
     .option('--session <id>', 'act as this session, for example as the holder of the lock')
     .addHelpText('after', examples('holdfast persist config/rate'))
-    .action(async (key: string, options: SessionFlag, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const record = await client.registry.persist(key, sessionFlag(options));
-        if (record === undefined) throw notFound(key);
-        printRecord(format, record, 'OK');
-      });
+    .clientAction(async ({ client, format }, key: string, options: SessionFlag) => {
+      const record = await client.registry.persist(key, sessionFlag(options));
+      if (record === undefined) throw notFound(key);
+      printRecord(format, record, 'OK');
     });
 }
 
-function addList(program: Command): void {
+function addList(program: HoldfastCommand): void {
   program
     .command('list [prefix]')
     .alias('ls')
@@ -256,7 +255,7 @@ function addList(program: Command): void {
       const descending = options.descending === true;
       const consistency = choiceOption('--consistency', CONSISTENCIES, options.consistency);
       const keysOnly = options.keysOnly === true;
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const wanted = {
           prefix: prefix ?? '',
           ...(options.end === undefined ? {} : { end: options.end }),
@@ -282,7 +281,7 @@ function addList(program: Command): void {
 const LISTED: ListLayout<RegistryRecord> = { ...RECORDS, separator: ',\n ' };
 const KEYS: ListLayout<RegistryRecord> = { ...LISTED, lines: ({ key }) => [[key]] };
 
-export function addKeyCommands(program: Command): void {
+export function addKeyCommands(program: HoldfastCommand): void {
   addPut(program);
   addGet(program);
   addDelete(program);

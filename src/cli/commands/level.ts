@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { FIRST_LEVEL } from '../../base/index.ts';
 import type { MemberStatus, StatusReport } from '../../client/index.ts';
 import { newestStatus } from '../status/cluster-status.ts';
-import { withClient } from '../context.ts';
+import { withClient, type HoldfastCommand } from '../context.ts';
 import { examples } from '../help.ts';
 import { parseSettings } from '../node-settings.ts';
 import { printJson, printLine, printText, table, type Format, printRows } from '../output.ts';
@@ -37,7 +37,7 @@ function printLevel(format: Format, { level = FIRST, members }: StatusReport): v
   printText(table(['id', 'release', 'max level'], rows));
 }
 
-function addLevel(program: Command): void {
+function addLevel(program: HoldfastCommand): void {
   program
     .command('level')
     .description(
@@ -53,15 +53,13 @@ its level to that of the new release automatically, a minute after the last node
 release. Afterwards none can: the log holds entries that the previous release cannot read.
 ${examples('holdfast level', 'holdfast level --raise')}`,
     )
-    .action(async ({ raise }: { raise?: boolean }, command: Command) => {
-      await withClient(command, async ({ client, target, options: { format } }) => {
-        if (raise === true) await client.raiseLevel();
-        printLevel(format, await newestStatus(target));
-      });
+    .clientAction(async ({ client, target, format }, { raise }: { raise?: boolean }) => {
+      if (raise === true) await client.raiseLevel();
+      printLevel(format, await newestStatus(target));
     });
 }
 
-function addLimits(program: Command): void {
+function addLimits(program: HoldfastCommand): void {
   const limits = program
     .command('limits')
     .description(
@@ -71,10 +69,8 @@ function addLimits(program: Command): void {
     .command('list', { isDefault: true })
     .description('list the active limits')
     .addHelpText('after', examples('holdfast limits list', 'holdfast limits -w json'))
-    .action(async (_flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        printLimits(format, await client.registry.limits.get());
-      });
+    .clientAction(async ({ client, format }) => {
+      printLimits(format, await client.registry.limits.get());
     });
   limits
     .command('set <name=value...>')
@@ -82,7 +78,7 @@ function addLimits(program: Command): void {
     .addHelpText('after', examples('holdfast limits set maxValueBytes=4194304 maxTxnOps=2048'))
     .action(async (pairs: readonly string[], _flags: object, command: Command) => {
       const changes = parseSettings(pairs, 'limits set');
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const active = Object.entries(await client.registry.limits.set(changes));
         printLimits(format, Object.fromEntries(active.filter(([name]) => name in changes)));
       });
@@ -93,7 +89,7 @@ function printLimits(format: Format, limits: object): void {
   printRows(format, limits, ['limit', 'value'], Object.entries(limits));
 }
 
-export function addLevelCommands(program: Command): void {
+export function addLevelCommands(program: HoldfastCommand): void {
   addLevel(program);
   addLimits(program);
 }

@@ -228,7 +228,7 @@ ${examples(
         const limit = limitOption('--limit', flags.limit);
         await withClient(
           command,
-          async ({ client, options: { format } }) => {
+          async ({ client, format }) => {
             const { registry } = client;
             const pointInTime = await findPointInTime(registry, flags.at);
             const revision = pointInTime?.revision ?? 0;
@@ -273,7 +273,7 @@ ${examples("holdfast lock-break jobs/nightly --token 42 --reason 'host-7 hangs'"
     )
     .action(async (name: string, flags: { token: string; reason: string }, command: Command) => {
       const token = numberOption('--token', flags.token);
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         await client.registry.breakLock(name, token, flags.reason);
         printResult(format, { name, token, broken: true }, 'OK');
       });

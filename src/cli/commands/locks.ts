@@ -93,7 +93,7 @@ ${examples(
       const how = acquireOptions(flags);
       const notFree = conflictCode(flags.conflictExitCode);
       const [file, ...args] = words;
-      await withClient(command, ({ client, options: { format } }) =>
+      await withClient(command, ({ client, format }) =>
         interruptibly('the lock was taken', notFree, async (waiting) => {
           const options = { ...wait, ...how, signal: waiting.signal };
           if (file === undefined) {
@@ -158,7 +158,7 @@ function addUnlock(program: Command): void {
         session: numberOption('--session', flags.session),
         token: numberOption('--token', flags.token),
       };
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         await client.registry.unlock(name, lock);
         printResult(format, { name, ...lock, unlocked: true }, 'OK');
       });

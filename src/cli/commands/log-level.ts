@@ -27,7 +27,7 @@ A node that restarts returns to its configured level. Exit code: 4 when a node d
 ${examples('holdfast log-level', 'holdfast log-level debug --node b', 'holdfast log-level info')}`,
     )
     .action(async (level: LogLevel | undefined, { node }: { node?: string }, command: Command) => {
-      const { options, target } = await loginTarget(command);
+      const { format, target } = await loginTarget(command);
       const known = chosen(await reachedStatuses(target), node);
       const { diagnoseNode } = await import('../../client/connect.ts');
       const levels = await Promise.all(
@@ -43,7 +43,7 @@ ${examples('holdfast log-level', 'holdfast log-level debug --node b', 'holdfast 
       );
       const rows = levels.map((one) => [one.id, one.endpoint, one.level, one.problem]);
       const lines = levels.map((one) => [one.id, one.level]);
-      printRows(options.format, levels, ['id', 'endpoint', 'level', 'note'], rows, lines);
+      printRows(format, levels, ['id', 'endpoint', 'level', 'note'], rows, lines);
       checkAllResponded(levels);
     });
 }

@@ -9,7 +9,7 @@ import {
   checkAnyResponded,
   statusesAt,
 } from '../status/cluster-status.ts';
-import { clientTarget, withClient } from '../context.ts';
+import { clientTarget, withClient, type HoldfastCommand } from '../context.ts';
 import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { isOld, waitText } from '../machines/machine-notes.ts';
@@ -91,15 +91,15 @@ const MACHINES: ListLayout<Listed> = {
   },
 };
 
-function addList(machine: Command): void {
+function addList(machine: HoldfastCommand): void {
   machine
     .command('list')
     .alias('ls')
     .description('list the active state machines with their sizes, and the dropped ones')
     .addHelpText('after', examples('holdfast machine list -w table'))
     .action(async (_flags: object, command: Command) => {
-      const { options, target } = await clientTarget(command);
-      await printList(options.format, listedIn(await statusesOf(target)), MACHINES);
+      const { format, target } = await clientTarget(command);
+      await printList(format, listedIn(await statusesOf(target)), MACHINES);
     });
 }
 
@@ -159,7 +159,7 @@ async function waitForMembers(target: ConnectOptions, name: string, waitMs: numb
   if (left.length > 0) checkNoneMissing([...left, remedy]);
 }
 
-function addDrop(machine: Command): void {
+function addDrop(machine: HoldfastCommand): void {
   machine
     .command('drop <machine>')
     .description('remove a machine permanently, with its state, timers and pending effects')
@@ -177,7 +177,7 @@ ${examples('holdfast machine drop orders', 'holdfast machine drop orders --yes')
       if (yes !== true && !(await agreesToLose(target, name))) {
         throw rejected('aborted', `${name} was not dropped; pass --yes to skip the confirmation`);
       }
-      await withClient(command, async ({ client, options: { format, timeoutMs } }) => {
+      await withClient(command, async ({ client, format, timeoutMs }) => {
         await client.registry.dropMachine(name);
         printResult(format, { machine: name, dropped: true }, 'OK');
         await waitForMembers(target, name, timeoutMs);
@@ -185,7 +185,7 @@ ${examples('holdfast machine drop orders', 'holdfast machine drop orders --yes')
     });
 }
 
-function addResetDate(machine: Command): void {
+function addResetDate(machine: HoldfastCommand): void {
   machine
     .command('reset-date')
     .description("reset the date of all state machines to the leader's clock")
@@ -198,15 +198,13 @@ early are repeated on their proper dates, and postponed timers are tried immedia
 the leader and of this computer must agree within a minute.
 ${examples('holdfast machine reset-date')}`,
     )
-    .action(async (_flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        await client.registry.resetMachineDate();
-        printResult(format, { reset: true }, 'OK');
-      });
+    .clientAction(async ({ client, format }) => {
+      await client.registry.resetMachineDate();
+      printResult(format, { reset: true }, 'OK');
     });
 }
 
-export function addMachineCommands(program: Command): void {
+export function addMachineCommands(program: HoldfastCommand): void {
   const machine = program
     .command('machine')
     .description('inspect and manage the user-defined state machines that the nodes run');

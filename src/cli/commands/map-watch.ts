@@ -53,7 +53,7 @@ export function addMapWatch(map: Command): void {
     .action(async (name: string, flags: WatchFlags, command: Command) => {
       const begin = whereToBegin(flags);
       const count = limitOption('--count', flags.count);
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const entries = client.registry.rawMap(name);
         await printEvents(
           (signal) => entries.subscribe({ ...begin, signal }),

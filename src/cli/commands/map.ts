@@ -5,7 +5,7 @@
 import type { Command } from 'commander';
 import { messageOf } from '../../base/index.ts';
 import type { MapDetails } from '../../client/index.ts';
-import { type SessionFlag, sessionFlag, withClient } from '../context.ts';
+import { type SessionFlag, sessionFlag, withClient, type HoldfastCommand } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printRecord, printResult, writeValue } from '../output.ts';
@@ -24,16 +24,14 @@ const MAPS: ListLayout<MapDetails> = {
   ],
 };
 
-function addListAndCreate(map: Command): void {
+function addListAndCreate(map: HoldfastCommand): void {
   map
     .command('list')
     .alias('ls')
     .description('list maps: name, options, and the revision that created them')
     .addHelpText('after', examples('holdfast map list -w table'))
-    .action(async (_flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        await printList(format, await client.registry.maps(), MAPS);
-      });
+    .clientAction(async ({ client, format }) => {
+      await printList(format, await client.registry.maps(), MAPS);
     });
 
   map
@@ -49,50 +47,42 @@ Programs create the maps that they open. A non-persistent map exists only while 
 open, so this command creates only persistent maps.
 ${examples('holdfast map create flags', 'holdfast map create workers --prune')}`,
     )
-    .action(async (name: string, flags: { prune?: true }, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const options = { prune: flags.prune === true };
-        const { createRevision } = await client.registry.map(name, options);
-        printResult(format, { map: name, createRevision }, `OK ${createRevision}`);
-      });
+    .clientAction(async ({ client, format }, name: string, flags: { prune?: true }) => {
+      const options = { prune: flags.prune === true };
+      const { createRevision } = await client.registry.map(name, options);
+      printResult(format, { map: name, createRevision }, `OK ${createRevision}`);
     });
 
   map
     .command('drop <map>')
     .description('remove a map with all its entries, even while programs have it open')
     .addHelpText('after', examples('holdfast map drop flags'))
-    .action(async (name: string, _flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        await client.registry.rawMap(name).drop();
-        printResult(format, { map: name, dropped: true }, 'OK');
-      });
+    .clientAction(async ({ client, format }, name: string) => {
+      await client.registry.rawMap(name).drop();
+      printResult(format, { map: name, dropped: true }, 'OK');
     });
 }
 
-function addGetAndEntries(map: Command): void {
+function addGetAndEntries(map: HoldfastCommand): void {
   map
     .command('get <map> <key>')
     .description('print only the value; exit 1 when there is no such key')
     .addHelpText('after', examples('holdfast map get flags new-checkout'))
-    .action(async (name: string, key: string, _flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const record = await client.registry.rawMap(name).get(key);
-        if (record === undefined) {
-          throw rejected('not-found', `map '${name}' has no key '${key}'`);
-        }
-        if (format === 'simple') await writeValue(record.value);
-        else printRecord(format, record, '');
-      });
+    .clientAction(async ({ client, format }, name: string, key: string) => {
+      const record = await client.registry.rawMap(name).get(key);
+      if (record === undefined) {
+        throw rejected('not-found', `map '${name}' has no key '${key}'`);
+      }
+      if (format === 'simple') await writeValue(record.value);
+      else printRecord(format, record, '');
     });
 
   map
     .command('entries <map>')
     .description('print every key and value, in key order, as of one revision')
     .addHelpText('after', examples('holdfast map entries flags -w table'))
-    .action(async (name: string, _flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        await printList(format, client.registry.rawMap(name).records(), RECORDS);
-      });
+    .clientAction(async ({ client, format }, name: string) => {
+      await printList(format, client.registry.rawMap(name).records(), RECORDS);
     });
 }
 
@@ -110,7 +100,7 @@ interface PutFlags extends SessionFlag {
   readonly raw?: true;
 }
 
-function addPutAndRemove(map: Command): void {
+function addPutAndRemove(map: HoldfastCommand): void {
   map
     .command('put <map> <key> <value>')
     .description('put a JSON value ("-" reads it from stdin), and print OK and the new revision')
@@ -128,7 +118,7 @@ ${examples(
     .action(async (name: string, key: string, given: string, flags: PutFlags, command: Command) => {
       const value = given === '-' ? await readStdin() : given;
       if (flags.raw !== true) checkJson(value.toString());
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const record = await client.registry.rawMap(name).put(key, value, sessionFlag(flags));
         printRecord(format, record, `OK ${record.modRevision}`);
       });
@@ -140,15 +130,13 @@ ${examples(
     .description('remove a key, if it exists')
     .option('--session <id>', 'act as this session')
     .addHelpText('after', examples('holdfast map remove flags new-checkout'))
-    .action(async (name: string, key: string, flags: SessionFlag, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const removed = await client.registry.rawMap(name).remove(key, sessionFlag(flags));
-        printResult(format, { map: name, key, removed }, removed ? 'OK' : 'OK (it was not there)');
-      });
+    .clientAction(async ({ client, format }, name: string, key: string, flags: SessionFlag) => {
+      const removed = await client.registry.rawMap(name).remove(key, sessionFlag(flags));
+      printResult(format, { map: name, key, removed }, removed ? 'OK' : 'OK (it was not there)');
     });
 }
 
-export function addMapCommands(program: Command): void {
+export function addMapCommands(program: HoldfastCommand): void {
   const map = program.command('map').description('manage named maps and their entries');
   addListAndCreate(map);
   addGetAndEntries(map);

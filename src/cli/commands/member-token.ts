@@ -25,9 +25,9 @@ ${examples(
 )}`,
     )
     .action(async ({ id }: { readonly id: string }, command: Command) => {
-      const { options, target } = await clientTarget(command);
+      const { format, target } = await clientTarget(command);
       const { joinToken } = await import('../../client/index.ts');
       const token = await joinToken(id, target);
-      printResult(options.format, { id, token }, token);
+      printResult(format, { id, token }, token);
     });
 }

@@ -21,16 +21,16 @@ ${examples('holdfast page --secret-file secret.txt --endpoints 10.0.0.1:7400')}`
     )
     .action(async (flags: { readonly port: string }, command: Command) => {
       const port = numberOption('--port', flags.port);
-      const { options, target } = await clientTarget(command);
+      const { format, target } = await clientTarget(command);
       const { hasPortKey } = await import('../../protocol/index.ts');
-      if (target.tls === undefined && !options.endpoints.some(hasPortKey)) {
+      if (target.tls === undefined && !target.endpoints.some(hasPortKey)) {
         const other = "Without a secret, open a node's HTTP address in the browser";
         throw usageError(`page needs HOLDFAST_SECRET or --secret-file. ${other}`);
       }
       const { onDemand } = await import('../../embed/on-demand.ts');
       const { openPageProxy } = await onDemand.http();
       const { server, url } = await openPageProxy(port, target.tls, () => findMember(command));
-      printResult(options.format, { url }, url);
+      printResult(format, { url }, url);
       await once(server, 'close');
     });
 }

@@ -1,18 +1,17 @@
 /** The command quota: limits the number and size of the keys under a prefix. */
 import type { Command } from 'commander';
 import type { QuotaDetails, QuotaLimits } from '../../client/index.ts';
-import { changeAccess } from '../logins/change-access.ts';
-import { numberOption, withClient } from '../context.ts';
+import { numberOption, withClient, type HoldfastCommand } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { printJson, printText, table, type Row } from '../output.ts';
+import { printJson, printText, table, type Row, printResult } from '../output.ts';
 
 interface SetFlags {
   readonly keys?: string;
   readonly bytes?: string;
 }
 
-function addSet(quota: Command): void {
+function addSet(quota: HoldfastCommand): void {
   quota
     .command('set <prefix>')
     .description('set a quota on the keys that begin with PREFIX, for all users')
@@ -34,9 +33,10 @@ ${examples('holdfast quota set billing/ --keys 10000 --bytes 50000000')}`,
         ...(keys === undefined ? {} : { keys: numberOption('--keys', keys) }),
         ...(bytes === undefined ? {} : { bytes: numberOption('--bytes', bytes) }),
       };
-      await changeAccess(command, { prefix, ...limits, change: 'set' }, (access) =>
-        access.setQuota(prefix, limits),
-      );
+      await withClient(command, async ({ client, format }) => {
+        await client.registry.access.setQuota(prefix, limits);
+        printResult(format, { prefix, ...limits, change: 'set' }, 'OK');
+      });
     });
 }
 
@@ -45,7 +45,7 @@ function rowOf({ prefix, keys, maxKeys, bytes, maxBytes }: QuotaDetails): Row {
   return [name, keys, maxKeys ?? null, bytes, maxBytes ?? null];
 }
 
-export function addQuotaCommands(program: Command): void {
+export function addQuotaCommands(program: HoldfastCommand): void {
   const quota = program
     .command('quota')
     .description('manage quotas on the number and size of the keys under a prefix');
@@ -54,20 +54,17 @@ export function addQuotaCommands(program: Command): void {
     .command('remove <prefix>')
     .description('remove a quota')
     .addHelpText('after', examples('holdfast quota remove billing/'))
-    .action(async (prefix: string, _flags: object, command: Command) => {
-      await changeAccess(command, { prefix, change: 'removed' }, (access) =>
-        access.removeQuota(prefix),
-      );
+    .clientAction(async ({ client, format }, prefix: string) => {
+      await client.registry.access.removeQuota(prefix);
+      printResult(format, { prefix, change: 'removed' }, 'OK');
     });
   quota
     .command('list')
     .description('list the quotas that you may see, with their current usage')
     .addHelpText('after', examples('holdfast quota list'))
-    .action(async (_flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const quotas = await client.registry.access.quotas();
-        if (format === 'json') printJson(quotas);
-        else printText(table(['prefix', 'keys', 'of', 'bytes', 'of'], quotas.map(rowOf)));
-      });
+    .clientAction(async ({ client, format }) => {
+      const quotas = await client.registry.access.quotas();
+      if (format === 'json') printJson(quotas);
+      else printText(table(['prefix', 'keys', 'of', 'bytes', 'of'], quotas.map(rowOf)));
     });
 }

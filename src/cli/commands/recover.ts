@@ -131,8 +131,8 @@ async function recoverStopped(flags: RecoverFlags, command: Command): Promise<vo
 }
 
 async function recoverRunning(flags: RecoverFlags, command: Command): Promise<void> {
-  const { options, target } = await clientTarget(command);
-  if (!options.discover && command.getOptionValueSourceWithGlobals('endpoints') !== 'cli') {
+  const { format, discover, target } = await clientTarget(command);
+  if (!discover && command.getOptionValueSourceWithGlobals('endpoints') !== 'cli') {
     const choice =
       '--data for the directories of stopped nodes, or --discover for running nodes that use it';
     throw usageError(`recover needs ${choice}`);
@@ -140,7 +140,7 @@ async function recoverRunning(flags: RecoverFlags, command: Command): Promise<vo
   const { recoverReplicas } = await import('../recovery/recover-replicas.ts');
   const clusterName = clusterNameOf(flags);
   const { abandon } = flags;
-  await recoverReplicas({ target, clusterName, abandon, format: options.format });
+  await recoverReplicas({ target, clusterName, abandon, format });
 }
 
 /** A recovery that still runs looks the same, but has the old directory locked. */

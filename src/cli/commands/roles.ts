@@ -1,10 +1,9 @@
 /** The command role: manages the permissions of roles. */
 import type { Command } from 'commander';
 import type { RoleDetails, UserDetails } from '../../client/index.ts';
-import { changeAccess } from '../logins/change-access.ts';
-import { withClient } from '../context.ts';
+import { withClient, type HoldfastCommand } from '../context.ts';
 import { examples } from '../help.ts';
-import { printJson, printText, table, type Row } from '../output.ts';
+import { printJson, printText, table, type Row, printResult } from '../output.ts';
 import {
   ANONYMOUS_LABEL,
   rightIn,
@@ -21,7 +20,7 @@ RIGHT is
 write includes lock. Deleting a key also requires read, since the response has the old value.
 On queues and schedules, write changes jobs, read lists them, and a worker requires both.`;
 
-function addRights(role: Command): void {
+function addRights(role: HoldfastCommand): void {
   const changes = [
     ['grant', 'granted', 'grant a permission to a role'],
     ['revoke', 'revoked', 'revoke a permission that was granted to a role'],
@@ -54,15 +53,16 @@ ${examples(
           command: Command,
         ) => {
           const right = rightIn(what, prefix, flags);
-          const made = { role: to, right, change };
-          const done = `OK, ${change}: ${rightText(right)}`;
-          await changeAccess(command, made, (access) => access[name](to, right), done);
+          await withClient(command, async ({ client, format }) => {
+            await client.registry.access[name](to, right);
+            printResult(format, { role: to, right, change }, `OK, ${change}: ${rightText(right)}`);
+          });
         },
       );
   }
 }
 
-export function addRoleCommands(program: Command): void {
+export function addRoleCommands(program: HoldfastCommand): void {
   const role = program.command('role').description('manage roles and their permissions');
   role
     .command('add <role>')
@@ -75,36 +75,34 @@ export function addRoleCommands(program: Command): void {
     .action(async (name: string, flags: { auditReads?: boolean }, command: Command) => {
       checkNewName('role', name);
       const auditsReads = flags.auditReads === true;
-      await changeAccess(command, { role: name, auditsReads, change: 'added' }, (access) =>
-        access.addRole(name, { auditsReads }),
-      );
+      await withClient(command, async ({ client, format }) => {
+        await client.registry.access.addRole(name, { auditsReads });
+        printResult(format, { role: name, auditsReads, change: 'added' }, 'OK');
+      });
     });
   addRights(role);
   role
     .command('remove <role>')
     .description('delete a role, and revoke it from all users')
     .addHelpText('after', examples('holdfast role remove billing'))
-    .action(async (name: string, _flags: object, command: Command) => {
-      await changeAccess(command, { role: name, change: 'removed' }, (access) =>
-        access.removeRole(name),
-      );
+    .clientAction(async ({ client, format }, name: string) => {
+      await client.registry.access.removeRole(name);
+      printResult(format, { role: name, change: 'removed' }, 'OK');
     });
   role
     .command('list')
     .description('list roles with their permissions and users')
     .addHelpText('after', examples('holdfast role list'))
-    .action(async (_flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const { access } = client.registry;
-        const [roles, users, { guestRoles }] = await Promise.all([
-          access.roles(),
-          access.users(),
-          access.status(),
-        ]);
-        const found = roles.map((one) => ({ ...one, users: usersWith(one, users, guestRoles) }));
-        if (format === 'json') printJson(found);
-        else printText(table(['role', 'may', 'on', 'users'], found.flatMap(rowsOf)));
-      });
+    .clientAction(async ({ client, format }) => {
+      const { access } = client.registry;
+      const [roles, users, { guestRoles }] = await Promise.all([
+        access.roles(),
+        access.users(),
+        access.status(),
+      ]);
+      const found = roles.map((one) => ({ ...one, users: usersWith(one, users, guestRoles) }));
+      if (format === 'json') printJson(found);
+      else printText(table(['role', 'may', 'on', 'users'], found.flatMap(rowsOf)));
     });
 }
 

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { HoldfastError } from '../../base/index.ts';
 import type { Registry, SessionDetails, SessionWithKeys, Timeline } from '../../client/index.ts';
-import { numberOption, ttlOption, withClient } from '../context.ts';
+import { numberOption, ttlOption, withClient, type HoldfastCommand } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { AT, dateText, findPointInTime, noteUnknown, type PointInTime } from '../point-in-time.ts';
@@ -64,7 +64,7 @@ async function closeAll({ client: name, host }: ClientFilter, command: Command):
   if (name === undefined && host === undefined) {
     throw usageError('session close takes an id, --client or --host');
   }
-  await withClient(command, async ({ client: { registry }, options: { format } }) => {
+  await withClient(command, async ({ client: { registry }, format }) => {
     const found: number[] = [];
     for (const { id, client } of await registry.sessions()) {
       const fits =
@@ -92,7 +92,7 @@ interface OpenFlags {
   readonly trapExits?: boolean;
 }
 
-function addList(session: Command): void {
+function addList(session: HoldfastCommand): void {
   session
     .command('list')
     .description('list open sessions: id, TTL, client, host, pid, label')
@@ -104,18 +104,16 @@ KEYS in -w table is the number of keys that are deleted when the session ends. E
 session holds or waits for counts as one.
 ${examples('holdfast session list -w table', 'holdfast session list --at 03:12')}`,
     )
-    .action(async (flags: { at?: string }, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const pointInTime = await findPointInTime(client.registry, flags.at);
-        const { revision = 0 } = pointInTime ?? {};
-        const found = await client.registry.sessions({ revision });
-        const sessions = await withUsers(client.registry, found);
-        noteUnknown(pointInTime);
-        const isTable = format === 'table';
-        const timeline =
-          pointInTime?.timeline ?? (isTable ? await timelineOf(client.registry) : undefined);
-        await printList(format, sessions, sessionsAt(pointInTime, timeline));
-      });
+    .clientAction(async ({ client, format }, flags: { at?: string }) => {
+      const pointInTime = await findPointInTime(client.registry, flags.at);
+      const { revision = 0 } = pointInTime ?? {};
+      const found = await client.registry.sessions({ revision });
+      const sessions = await withUsers(client.registry, found);
+      noteUnknown(pointInTime);
+      const isTable = format === 'table';
+      const timeline =
+        pointInTime?.timeline ?? (isTable ? await timelineOf(client.registry) : undefined);
+      await printList(format, sessions, sessionsAt(pointInTime, timeline));
     });
 }
 
@@ -137,7 +135,7 @@ function rowsOf(session: SessionWithKeys): Row[] {
   ];
 }
 
-function addShow(session: Command): void {
+function addShow(session: HoldfastCommand): void {
   session
     .command('show <id>')
     .description(
@@ -146,7 +144,7 @@ function addShow(session: Command): void {
     .addHelpText('after', examples('holdfast session show 7', 'holdfast session show 7 -w json'))
     .action(async (id: string, _flags: unknown, command: Command) => {
       const wanted = numberOption('session id', id);
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const found = await client.registry.session(wanted);
         const ended = `session ${id} is not open: see \`holdfast session list\``;
         if (found === undefined) throw rejected('session-expired', ended);
@@ -156,7 +154,7 @@ function addShow(session: Command): void {
     });
 }
 
-function addOpen(session: Command): void {
+function addOpen(session: HoldfastCommand): void {
   session
     .command('open')
     .description('open a session that expires after its TTL, and print its id')
@@ -167,7 +165,7 @@ function addOpen(session: Command): void {
     .action(async (flags: OpenFlags, command: Command) => {
       const { label, trapExits = false } = flags;
       const ttl = ttlOption(flags.ttl);
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const named = label === undefined ? {} : { label };
         const options = { ttl: `${ttl}ms`, trapExits, keepAlive: false, ...named };
         const { id, ttlMs } = await client.registry.openSession(options);
@@ -176,7 +174,7 @@ function addOpen(session: Command): void {
     });
 }
 
-function addClose(session: Command): void {
+function addClose(session: HoldfastCommand): void {
   session
     .command('close [id]')
     .description('end sessions: their locks are released and their ephemeral keys removed')
@@ -195,14 +193,14 @@ function addClose(session: Command): void {
         throw usageError('session close takes an id, or --client and --host, not both');
       }
       const wanted = numberOption('session id', id);
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         await client.registry.closeSession(wanted);
         printResult(format, { id: wanted, closed: true }, 'OK');
       });
     });
 }
 
-export function addSessionCommands(program: Command): void {
+export function addSessionCommands(program: HoldfastCommand): void {
   const session = program.command('session').description('list, show, open or close sessions');
   addList(session);
   addShow(session);

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { ageText, MIB, yieldedText } from '../../base/index.ts';
 import type { BackupReport, EtcdImport, RestoredBackup } from '../../index.ts';
-import { globalFormat, withClient } from '../context.ts';
+import { globalFormat, type HoldfastCommand } from '../context.ts';
 import { BACKUP_FORMS, examples } from '../help.ts';
 import {
   printJson,
@@ -24,7 +24,7 @@ interface SaveFlags {
   readonly allowDiverged?: boolean;
 }
 
-function addSave(snapshot: Command): void {
+function addSave(snapshot: HoldfastCommand): void {
   snapshot
     .command('save <file>')
     .description('write a backup of the whole registry into a file')
@@ -46,19 +46,17 @@ ${examples(
   'set -o pipefail; holdfast snapshot save - | gzip > monday.hfb.gz',
 )}`,
     )
-    .action(async (file: string, flags: SaveFlags, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const toStdout = isStandard('stdout', file);
-        if (toStdout) expectBytesOnStdout('a backup');
-        const consistency = flags.local === true ? 'local' : 'linearizable';
-        const bytes = await saveInterruptibly(toStdout ? undefined : file, flags, (signal) =>
-          client.backup({ signal, consistency, allowDiverged: flags.allowDiverged === true }),
-        );
-        // Print no result line: on stdout it would corrupt the backup, and the progress line on
-        // stderr has already shown the size.
-        if (toStdout) return;
-        printResult(format, { file, bytes }, `${file}: ${bytes} bytes`);
-      });
+    .clientAction(async ({ client, format }, file: string, flags: SaveFlags) => {
+      const toStdout = isStandard('stdout', file);
+      if (toStdout) expectBytesOnStdout('a backup');
+      const consistency = flags.local === true ? 'local' : 'linearizable';
+      const bytes = await saveInterruptibly(toStdout ? undefined : file, flags, (signal) =>
+        client.backup({ signal, consistency, allowDiverged: flags.allowDiverged === true }),
+      );
+      // Print no result line: on stdout it would corrupt the backup, and the progress line on
+      // stderr has already shown the size.
+      if (toStdout) return;
+      printResult(format, { file, bytes }, `${file}: ${bytes} bytes`);
     });
 }
 
@@ -109,7 +107,7 @@ async function saveInterruptibly(
   }
 }
 
-function addStatus(snapshot: Command): void {
+function addStatus(snapshot: HoldfastCommand): void {
   snapshot
     .command('status <file>')
     .description('check a backup and describe its contents; "-" reads it from stdin')
@@ -138,7 +136,7 @@ ${examples('holdfast snapshot status monday.hfb -w table')}`,
     });
 }
 
-function addList(snapshot: Command): void {
+function addList(snapshot: HoldfastCommand): void {
   snapshot
     .command('list [address]')
     .description('list automatic backups, the newest first (default address: HOLDFAST_BACKUPS)')
@@ -161,7 +159,7 @@ function addList(snapshot: Command): void {
     });
 }
 
-function addRevert(snapshot: Command): void {
+function addRevert(snapshot: HoldfastCommand): void {
   snapshot
     .command('revert <backup>')
     .description('make a stopped service begin from a backup that may lack acknowledged writes')
@@ -219,7 +217,7 @@ function reportRows(
   ];
 }
 
-function addRestore(snapshot: Command): void {
+function addRestore(snapshot: HoldfastCommand): void {
   snapshot
     .command('restore <file>')
     .description("prepare one node's data for a new cluster, from a backup or an etcd snapshot")
@@ -303,7 +301,7 @@ function importedLine(etcd: EtcdImport): string {
   return `${line}; these users need a new password (holdfast user password): ${names}`;
 }
 
-export function addSnapshotCommands(program: Command): void {
+export function addSnapshotCommands(program: HoldfastCommand): void {
   const snapshot = program.command('snapshot').description('back up and restore the registry');
   addSave(snapshot);
   addList(snapshot);

@@ -290,13 +290,13 @@ for before they are ready.
 ${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
     )
     .action(async ({ all = false, wait }: StatusFlags, command: Command) => {
-      const { options, target } = await statusTarget(command);
+      const { format, discover, target } = await statusTarget(command);
       const statuses =
         wait === undefined
           ? await settledRows(target, all)
           : await readyRows(target, all, durationOption('--wait', wait), noteOf);
-      if (options.format === 'json') printJson(statuses.map(statusJson));
-      else printTable(withoutUnusedPorts(statuses, options.discover));
+      if (format === 'json') printJson(statuses.map(statusJson));
+      else printTable(withoutUnusedPorts(statuses, discover));
       checkAnyResponded(statuses);
       for (const text of all ? [] : clusterConflictIn(statuses)) {
         process.stderr.write(`warning: ${oneLine(text)}\n`);

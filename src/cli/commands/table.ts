@@ -10,6 +10,7 @@ import {
   sessionFlag,
   withClient,
   limitOption,
+  type HoldfastCommand,
 } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
@@ -50,20 +51,18 @@ const TABLES: ListLayout<TableDetails> = {
   rows: ({ name, session, createRevision }) => [[name, session, createRevision]],
 };
 
-function addList(table: Command): void {
+function addList(table: HoldfastCommand): void {
   table
     .command('list')
     .alias('ls')
     .description('list open tables: name, linked session, and the revision that opened it')
     .addHelpText('after', examples('holdfast table list -w table'))
-    .action(async (_flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        await printList(format, await client.registry.tables(), TABLES);
-      });
+    .clientAction(async ({ client, format }) => {
+      await printList(format, await client.registry.tables(), TABLES);
     });
 }
 
-function addOpenAndDrop(table: Command): void {
+function addOpenAndDrop(table: HoldfastCommand): void {
   table
     .command('open <table>')
     .description('open a table, unless it is open already')
@@ -75,7 +74,7 @@ function addOpenAndDrop(table: Command): void {
       if (link && flags.session === undefined) {
         throw usageError('--link needs --session: it drops the table when that session ends');
       }
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const { existed } = await client.registry.table(name, { ...sessionFlag(flags), link });
         printResult(format, { table: name, existed }, existed ? 'OK (it was open)' : 'OK');
       });
@@ -86,12 +85,10 @@ function addOpenAndDrop(table: Command): void {
     .description('drop a table with all its entries')
     .option('--session <id>', 'act as this session')
     .addHelpText('after', examples('holdfast table drop workers'))
-    .action(async (name: string, flags: SessionFlag, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const handle = await opened(client.registry, name);
-        await handle.drop(sessionFlag(flags));
-        printResult(format, { table: name, dropped: true }, 'OK');
-      });
+    .clientAction(async ({ client, format }, name: string, flags: SessionFlag) => {
+      const handle = await opened(client.registry, name);
+      await handle.drop(sessionFlag(flags));
+      printResult(format, { table: name, dropped: true }, 'OK');
     });
 }
 
@@ -113,7 +110,7 @@ function connectFlag({ connect, peer }: StoreFlags): {
   return { connect: { type: connect as EdgeType, peer: numberOption('--peer', peer) } };
 }
 
-function addStore(table: Command): void {
+function addStore(table: HoldfastCommand): void {
   table
     .command('store <table> <key> <value>')
     .description('add an entry; if the table has the key already, print that entry and exit 1')
@@ -131,7 +128,7 @@ ${examples('holdfast table store workers 7 10.0.0.7:80 --connect link --peer 12'
       async (name: string, key: string, value: string, flags: StoreFlags, command: Command) => {
         const edge = connectFlag(flags);
         const bytes = value === '-' ? await readStdin() : value;
-        await withClient(command, async ({ client, options: { format } }) => {
+        await withClient(command, async ({ client, format }) => {
           const handle = await opened(client.registry, name);
           const outcome = await handle.store(key, bytes, { ...sessionFlag(flags), ...edge });
           if (!outcome.stored) {
@@ -151,52 +148,46 @@ ${examples('holdfast table store workers 7 10.0.0.7:80 --connect link --peer 12'
     );
 }
 
-function addReads(table: Command): void {
+function addReads(table: HoldfastCommand): void {
   table
     .command('find <table> <key>')
     .description('print only the value of an entry; exit 1 when there is none')
     .addHelpText('after', examples('address=$(holdfast table find workers 7)'))
-    .action(async (name: string, key: string, _flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const handle = await opened(client.registry, name);
-        const record = await handle.find(key);
-        if (record === undefined) {
-          throw rejected('not-found', `table '${name}' has no entry '${key}'`);
-        }
-        if (format !== 'simple') return printRecord(format, record, '');
-        await writeValue(record.value);
-      });
+    .clientAction(async ({ client, format }, name: string, key: string) => {
+      const handle = await opened(client.registry, name);
+      const record = await handle.find(key);
+      if (record === undefined) {
+        throw rejected('not-found', `table '${name}' has no entry '${key}'`);
+      }
+      if (format !== 'simple') return printRecord(format, record, '');
+      await writeValue(record.value);
     });
 
   table
     .command('entries <table> [prefix]')
     .description('print the entries in key order, as of one revision')
     .addHelpText('after', examples('holdfast table entries workers -w table'))
-    .action(async (name: string, prefix: string | undefined, _flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const handle = await opened(client.registry, name);
-        const records = handle.entries(prefix === undefined ? {} : { prefix });
-        await printList(format, records, RECORDS);
-      });
+    .clientAction(async ({ client, format }, name: string, prefix: string | undefined) => {
+      const handle = await opened(client.registry, name);
+      const records = handle.entries(prefix === undefined ? {} : { prefix });
+      await printList(format, records, RECORDS);
     });
 }
 
-function addErase(table: Command): void {
+function addErase(table: HoldfastCommand): void {
   table
     .command('erase <table> <key>')
     .description('remove an entry, if there is one; sessions connected to it are notified')
     .option('--session <id>', 'act as this session, which the notices then name')
     .addHelpText('after', examples('holdfast table erase workers 7'))
-    .action(async (name: string, key: string, flags: SessionFlag, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const handle = await opened(client.registry, name);
-        await handle.erase(key, sessionFlag(flags));
-        printResult(format, { table: name, key, erased: true }, 'OK');
-      });
+    .clientAction(async ({ client, format }, name: string, key: string, flags: SessionFlag) => {
+      const handle = await opened(client.registry, name);
+      await handle.erase(key, sessionFlag(flags));
+      printResult(format, { table: name, key, erased: true }, 'OK');
     });
 }
 
-function addEdges(table: Command): void {
+function addEdges(table: HoldfastCommand): void {
   table
     .command('connect <table> <type> <peer> <key>')
     .description(
@@ -213,7 +204,7 @@ ${examples('holdfast table connect workers monitor 12 7')}`,
     .action(
       async (name: string, type: string, peer: string, key: string, _f: object, c: Command) => {
         const session = numberOption('peer', peer);
-        await withClient(c, async ({ client, options: { format } }) => {
+        await withClient(c, async ({ client, format }) => {
           const handle = await opened(client.registry, name);
           printConnection(format, await handle.connect(type as EdgeType, session, key));
         });
@@ -241,7 +232,7 @@ ${examples('holdfast table connect workers monitor 12 7')}`,
       ) => {
         const session = numberOption('peer', peer);
         const one = connection === undefined ? undefined : numberOption('connection', connection);
-        await withClient(command, async ({ client, options: { format } }) => {
+        await withClient(command, async ({ client, format }) => {
           const handle = await opened(client.registry, name);
           if (one !== undefined) await handle.disconnect({ id: one, peer: session, key });
           const ids = one === undefined ? await handle.disconnectAll(session, key) : [one];
@@ -252,7 +243,7 @@ ${examples('holdfast table connect workers monitor 12 7')}`,
     );
 }
 
-function addNotices(table: Command): void {
+function addNotices(table: HoldfastCommand): void {
   table
     .command('notices')
     .description(
@@ -271,7 +262,7 @@ ${examples('holdfast table notices --session 12', 'holdfast table notices --sess
     .action(async (flags: { session: string; count?: string }, command: Command) => {
       const session = numberOption('--session', flags.session);
       const count = limitOption('--count', flags.count);
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         await printEvents(
           (signal) => client.registry.notices({ session, signal }),
           (notice) => printNotice(format, notice),
@@ -281,7 +272,7 @@ ${examples('holdfast table notices --session 12', 'holdfast table notices --sess
     });
 }
 
-export function addTableCommands(program: Command): void {
+export function addTableCommands(program: HoldfastCommand): void {
   const table = program
     .command('table')
     .description('manage tables, whose entries are tied to sessions');

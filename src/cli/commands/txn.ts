@@ -56,7 +56,7 @@ function addTxn(program: Command): void {
       const statements = given.length > 0 ? given : await pipedStatements();
       const { parseTxn } = await import('../txn-syntax.ts');
       const script = parseTxn(statements);
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const outcome = await transactionOf(client.registry, script).commit(sessionFlag(options));
         const ran = outcome.succeeded ? script.success : script.failure;
         printOutcome(format, outcome, ran);
@@ -141,7 +141,7 @@ function addCas(program: Command): void {
     .addHelpText('after', examples('holdfast cas config/rate 100 200'))
     .action(async (key: string, old: string, value: string, flags, command: Command) => {
       const terms = { keepTtl: flags.keepTtl === true };
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const { swapped, record } = await client.registry.compareAndSwap(key, old, value, terms);
         if (!swapped || record === undefined) {
           const found = record === undefined ? 'is absent' : `is '${valueForPeople(record.value)}'`;
@@ -159,7 +159,7 @@ function addCompact(program: Command): void {
     .addHelpText('after', examples('holdfast compact 1200'))
     .action(async (text: string, _, command: Command) => {
       const revision = numberOption('compact', text);
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         await client.registry.compact(revision);
         printResult(format, { compactRevision: revision }, 'OK');
       });

@@ -7,8 +7,7 @@ import type {
   UserDetails,
   UserLimits,
 } from '../../client/index.ts';
-import { changeAccess } from '../logins/change-access.ts';
-import { durationOption, numberOption, withClient } from '../context.ts';
+import { durationOption, numberOption, withClient, type HoldfastCommand } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { dateText } from '../point-in-time.ts';
@@ -77,7 +76,7 @@ function limitsIn({ maxSessions, writesPerSecond }: LimitFlags): UserLimits {
   };
 }
 
-function addAdd(user: Command): void {
+function addAdd(user: HoldfastCommand): void {
   withLimits(user.command('add <name>'))
     .description('add a user, who logs in with a password or a certificate')
     .option('--role <role>', 'give the user this role; can be repeated', collect)
@@ -103,20 +102,21 @@ ${examples(
       checkNewName('user', name);
       const hasPassword = !needsNone || hasFile;
       const add = (): Promise<void> =>
-        changeAccess(command, { user: name, roles, change: 'added' }, async (access) => {
+        withClient(command, async ({ client, format }) => {
           const options: NewUserOptions = {
             roles,
             ...limitsIn(flags),
             ...(certificate === undefined ? {} : { certificate }),
             ...(hasPassword && { password: await newPassword(name, flags) }),
           };
-          await access.addUser(name, options);
+          await client.registry.access.addUser(name, options);
+          printResult(format, { user: name, roles, change: 'added' }, 'OK');
         });
       await (hasPassword ? expectingNewPassword(flags.newPasswordFile, add) : add());
     });
 }
 
-function addLimit(user: Command): void {
+function addLimit(user: HoldfastCommand): void {
   withLimits(user.command('limit <name>'))
     .description("change a user's session limit or write rate limit; the other is unchanged")
     .addHelpText(
@@ -131,9 +131,10 @@ function addLimit(user: Command): void {
       if (Object.keys(limits).length === 0) {
         throw usageError('specify a limit: --max-sessions or --writes-per-second');
       }
-      await changeAccess(command, { user: name, ...limits, change: 'limited' }, (access) =>
-        access.limitUser(name, limits),
-      );
+      await withClient(command, async ({ client, format }) => {
+        await client.registry.access.limitUser(name, limits);
+        printResult(format, { user: name, ...limits, change: 'limited' }, 'OK');
+      });
     });
 }
 
@@ -141,7 +142,7 @@ function collect(role: string, roles: readonly string[] = []): readonly string[]
   return [...roles, role];
 }
 
-function addLogins(user: Command): void {
+function addLogins(user: HoldfastCommand): void {
   user
     .command('password <name>')
     .description('set or replace a password, your own or that of another user')
@@ -149,9 +150,10 @@ function addLogins(user: Command): void {
     .addHelpText('after', `${WHOSE}\n${examples('holdfast user password ada --user ada')}`)
     .action(async (name: string, flags: PasswordFlag, command: Command) => {
       await expectingNewPassword(flags.newPasswordFile, () =>
-        changeAccess(command, { user: name, change: 'password' }, async (access) =>
-          access.setPassword(name, await newPassword(name, flags)),
-        ),
+        withClient(command, async ({ client, format }) => {
+          await client.registry.access.setPassword(name, await newPassword(name, flags));
+          printResult(format, { user: name, change: 'password' }, 'OK');
+        }),
       );
     });
   user
@@ -164,7 +166,7 @@ function addLogins(user: Command): void {
     .addHelpText('after', examples('holdfast user token reports --expires 30d > reports.token'))
     .action(async (name: string, { expires }: { expires?: string }, command: Command) => {
       const ends = expires === undefined ? {} : { expires: durationOption('--expires', expires) };
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         const { id, token } = await client.registry.access.createToken(name, ends);
         printResult(format, { user: name, id, token }, token);
       });
@@ -181,10 +183,9 @@ function addLogins(user: Command): void {
         'holdfast user certificate ada CN=ada',
       ),
     )
-    .action(async (name: string, certificate: string, _flags: object, command: Command) => {
-      await changeAccess(command, { user: name, certificate, change: 'added' }, (access) =>
-        access.addCertificate(name, certificate),
-      );
+    .clientAction(async ({ client, format }, name: string, certificate: string) => {
+      await client.registry.access.addCertificate(name, certificate);
+      printResult(format, { user: name, certificate, change: 'added' }, 'OK');
     });
   user
     .command('remove-login <id>')
@@ -192,13 +193,14 @@ function addLogins(user: Command): void {
     .addHelpText('after', examples('holdfast user remove-login 17'))
     .action(async (id: string, _flags: object, command: Command) => {
       const login = numberOption('<id> (see `holdfast user list`)', id);
-      await changeAccess(command, { login, change: 'removed' }, (access) =>
-        access.removeLogin(login),
-      );
+      await withClient(command, async ({ client, format }) => {
+        await client.registry.access.removeLogin(login);
+        printResult(format, { login, change: 'removed' }, 'OK');
+      });
     });
 }
 
-function addRoles(user: Command): void {
+function addRoles(user: HoldfastCommand): void {
   const changes = [
     ['grant', 'grantRole', 'granted', 'give a user a role'],
     ['revoke', 'revokeRole', 'revoked', 'revoke a role from a user, with immediate effect'],
@@ -208,33 +210,30 @@ function addRoles(user: Command): void {
       .command(`${name} <user> <role>`)
       .description(description)
       .addHelpText('after', examples(`holdfast user ${name} ada billing`))
-      .action(async (to: string, role: string, _flags: object, command: Command) => {
-        await changeAccess(command, { user: to, role, change }, (access) =>
-          access[method](to, role),
-        );
+      .clientAction(async ({ client, format }, to: string, role: string) => {
+        await client.registry.access[method](to, role);
+        printResult(format, { user: to, role, change }, 'OK');
       });
   }
 }
 
-function addList(user: Command): void {
+function addList(user: HoldfastCommand): void {
   user
     .command('list')
     .description('list users with their credentials and permissions')
     .addHelpText('after', examples('holdfast user list'))
-    .action(async (_flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
-        const { access } = client.registry;
-        const [users, roles, { guestRoles }] = await Promise.all([
-          access.users(),
-          access.roles(),
-          access.status(),
-        ]);
-        if (format === 'json') return printJson(users);
-        const everybody = { name: ANONYMOUS_LABEL, roles: guestRoles, logins: [] };
-        const shown = guestRoles.length === 0 ? users : [everybody, ...users];
-        const rows = shown.flatMap((one) => rowsOf(one, roles));
-        printText(table(['user', 'logs in by', 'role', 'may', 'on', 'sessions', 'writes/s'], rows));
-      });
+    .clientAction(async ({ client, format }) => {
+      const { access } = client.registry;
+      const [users, roles, { guestRoles }] = await Promise.all([
+        access.users(),
+        access.roles(),
+        access.status(),
+      ]);
+      if (format === 'json') return printJson(users);
+      const everybody = { name: ANONYMOUS_LABEL, roles: guestRoles, logins: [] };
+      const shown = guestRoles.length === 0 ? users : [everybody, ...users];
+      const rows = shown.flatMap((one) => rowsOf(one, roles));
+      printText(table(['user', 'logs in by', 'role', 'may', 'on', 'sessions', 'writes/s'], rows));
     });
 }
 
@@ -267,7 +266,7 @@ function loginText({ id, type, certificate, endsInMs }: LoginDetails): string {
   return `${what} (id ${id}, until ${dateText(new Date(Date.now() + endsInMs))})`;
 }
 
-export function addUserCommands(program: Command): void {
+export function addUserCommands(program: HoldfastCommand): void {
   const user = program
     .command('user')
     .description('manage users, their credentials and their roles');
@@ -276,10 +275,9 @@ export function addUserCommands(program: Command): void {
     .command('remove <name>')
     .description("remove a user; the user's sessions end within their TTL")
     .addHelpText('after', examples('holdfast user remove ada'))
-    .action(async (name: string, _flags: object, command: Command) => {
-      await changeAccess(command, { user: name, change: 'removed' }, (access) =>
-        access.removeUser(name),
-      );
+    .clientAction(async ({ client, format }, name: string) => {
+      await client.registry.access.removeUser(name);
+      printResult(format, { user: name, change: 'removed' }, 'OK');
     });
   addLogins(user);
   addRoles(user);

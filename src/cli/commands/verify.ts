@@ -62,7 +62,7 @@ ${examples('holdfast verify', 'holdfast verify --quick -w json', 'holdfast verif
         values: flags.values === true,
         ...(flags.from !== undefined && { from: flags.from }),
       };
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, format }) => {
         await run(client, format, flags, options);
       });
     });

@@ -104,7 +104,7 @@ ${examples(
       // With --from, past events follow at once, so the initial progress line does not count toward
       // --count.
       const uncounted = flags.progress === true && flags.from !== undefined ? 1 : 0;
-      await withClient(command, async ({ client: { registry }, options: { format } }) => {
+      await withClient(command, async ({ client: { registry }, format }) => {
         const open = (signal: AbortSignal): AsyncIterable<Item> =>
           flags.progress === true
             ? withStart(registry.watch({ ...options, signal, progress: true }))

@@ -14,7 +14,7 @@ interface LoginFlags {
   readonly userTokenFile?: string;
 }
 
-export function withLoginOptions(program: Command): Command {
+export function withLoginOptions<Program extends Command>(program: Program): Program {
   return program
     .option('--user <name>', 'log in as this user; or set HOLDFAST_USER')
     .option(

@@ -26,7 +26,7 @@ export async function withMachine(
   const definition = inspectorOf(name, { consistency });
   await withClient(
     command,
-    ({ client, options }) => body(client.machine(definition), options.format),
+    ({ client, format }) => body(client.machine(definition), format),
     setup,
   );
 }
