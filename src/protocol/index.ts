@@ -43,4 +43,4 @@ export {
 } from './validation.ts';
 export { clientDefects, loadTls, pemText, type PemTexts } from '../wire/index.ts';
 export { metricsTokensOf, secretFromVariables, secretInFile, secretTls } from '../wire/index.ts';
-export { hasPortKey, setRoute, withShortPath } from '../wire/index.ts';
+export { connectError, hasPortKey, listenError, setRoute } from '../wire/index.ts';

@@ -24,5 +24,6 @@ export {
 } from './timers.ts';
 export { SAME_REQUEST_MS, STOP_SIGNALS } from './signals.ts';
 export { printToStderr, redirectStderr } from './stderr.ts';
+export { systemText } from './system-text.ts';
 export { warnOnce } from './warnings.ts';
 export { systemTimers, type TimerSource } from './timer-source.ts';

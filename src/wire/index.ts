@@ -36,6 +36,8 @@ export {
   type PemTexts,
   type TlsInput,
 } from './pem.ts';
+export * from './probes.ts';
+export * from './same-token.ts';
 export * from './secret.ts';
 export * from './secure-context.ts';
 export * from './self-handshake.ts';

@@ -5,8 +5,9 @@
  *
  * Other users cannot read what crosses loopback, so this needs no TLS, and costs a call nothing.
  */
-import { randomBytes, timingSafeEqual } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
+import { isSameToken } from './same-token.ts';
 
 /** Precedes each half. No hello, HTTP request or TLS record begins with it. */
 const MARK = 0;
@@ -33,7 +34,7 @@ export function acceptKey(socket: Socket, key: string, done: () => void): void {
   readBeginning(socket, (received) => {
     if (received[0] !== MARK) {
       socket.pause().unshift(received);
-    } else if (isHalf(received, key, 'client')) {
+    } else if (isSameToken(received, halfOf(key, 'client'))) {
       withKey.add(socket);
       socket.write(halfOf(key, 'node'));
     } else {
@@ -53,7 +54,7 @@ export function offerKey(socket: Socket, key: string, done: () => void): void {
   socket.once('end', fail).write(halfOf(key, 'client'));
   readBeginning(socket, (received) => {
     socket.off('end', fail);
-    if (isHalf(received, key, 'node')) done();
+    if (isSameToken(received, halfOf(key, 'node'))) done();
     else fail();
   });
 }
@@ -76,9 +77,4 @@ function halfOf(key: string, side: Side): Buffer {
   const start = side === 'client' ? 0 : HALF_BYTES;
   const half = Buffer.from(key, 'hex').subarray(start, start + HALF_BYTES);
   return Buffer.concat([Buffer.of(MARK), half]);
-}
-
-function isHalf(received: Buffer, key: string, side: Side): boolean {
-  const expected = halfOf(key, side);
-  return received.length === expected.length && timingSafeEqual(received, expected);
 }

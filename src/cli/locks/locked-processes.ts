@@ -1,7 +1,8 @@
 /** Finds and signals all processes of a command that runs under a lock. */
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { findFamily, type ProcessId } from './windows-processes.ts';
+import { systemText } from '../../system/system-text.ts';
 
 /** What the watchdog process prints once it can kill a command. */
 export const GUARD_READY = 'the guard is ready\n';
@@ -138,7 +139,7 @@ function processesOf(target: LockedProcesses, known: readonly ProcessId[]): read
 function fromKernel(mark: string, terminalSession: string | undefined): Process[] {
   return liveProcesses()
     .filter(({ session }) => session === (terminalSession ?? session))
-    .map((one) => ({ ...one, isMarked: textOf(`/proc/${one.pid}/environ`).includes(mark) }));
+    .map((one) => ({ ...one, isMarked: systemText(`/proc/${one.pid}/environ`).includes(mark) }));
 }
 
 function liveProcesses(): (Stat & { readonly pid: number })[] {
@@ -163,7 +164,7 @@ const START_TIME_FIELD = 19;
 
 /** A process's status on Linux; undefined on other systems, and after the process has ended. */
 export function statOf(name: string): Stat | undefined {
-  const text = textOf(`/proc/${name}/stat`);
+  const text = systemText(`/proc/${name}/stat`);
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const [state, parent, group, session, , foreground] = fields;
   if (text === '' || session === undefined) return undefined;
@@ -190,13 +191,5 @@ function fromPs(mark: string): Process[] {
     });
   } catch {
     return [];
-  }
-}
-
-function textOf(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return '';
   }
 }

@@ -1,9 +1,9 @@
 /** What Linux shows of the container around this process. */
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { constants } from 'node:os';
 import { basename, dirname } from 'node:path';
-import { unlessThrows } from '../../base/index.ts';
 import { realPathOf } from '../../log-store/store-location.ts';
+import { systemText } from '../../system/index.ts';
 
 const SHELL = /^(a|ba|da|z)?sh$/;
 const PACKAGE_MANAGER = /^(npm|npx|pnpm|yarn)\b/;
@@ -44,7 +44,7 @@ export function containerLaunchers(): readonly Launcher[] | undefined {
 }
 
 function launcherAt(pid: number): Launcher | undefined {
-  const words = readProc(`${pid}/cmdline`).match(/[^\0 ]+/g) ?? [];
+  const words = systemText(`/proc/${pid}/cmdline`).match(/[^\0 ]+/g) ?? [];
   const [program = '', ...args] = basename(words[0] ?? '') === 'node' ? words.slice(1) : words;
   const name = basename(program);
   if (INIT.test(program)) return { name, forwardsSignals: true };
@@ -83,13 +83,13 @@ function isVolume({ point, type }: Mount): boolean {
 export function unmountedAround(path: string): string | undefined {
   const mounted = mounts().map(({ point }) => point);
   if (mounted.length === 0) return undefined;
-  const wanted = mountsIn(readText('/etc/fstab')).map(({ point }) => realPathOf(point));
+  const wanted = mountsIn(systemText('/etc/fstab')).map(({ point }) => realPathOf(point));
   const real = `${realPathOf(path)}/`;
   return wanted.find((point) => real.startsWith(`${point}/`) && !mounted.includes(point));
 }
 
 function mounts(): Mount[] {
-  return mountsIn(readProc('self/mounts'));
+  return mountsIn(systemText('/proc/self/mounts'));
 }
 
 function mountsIn(table: string): Mount[] {
@@ -100,14 +100,5 @@ function mountsIn(table: string): Mount[] {
 }
 
 function statusField(pid: number, name: string): string {
-  return new RegExp(`^${name}:\\s*(\\w+)`, 'm').exec(readProc(`${pid}/status`))?.[1] ?? '';
-}
-
-function readProc(name: string): string {
-  return readText(`/proc/${name}`);
-}
-
-/** Returns '' on other systems, and for a process that is hidden or has ended. */
-function readText(file: string): string {
-  return unlessThrows(() => readFileSync(file, 'utf8')) ?? '';
+  return new RegExp(`^${name}:\\s*(\\w+)`, 'm').exec(systemText(`/proc/${pid}/status`))?.[1] ?? '';
 }

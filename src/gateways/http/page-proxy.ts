@@ -5,8 +5,13 @@ import { createServer, request } from 'node:http';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { messageOf } from '../../base/index.ts';
-import { openSocket, parseAddress, whenOpen, type TlsInput } from '../../wire/index.ts';
-import { isSameToken } from './auth/same-token.ts';
+import {
+  openSocket,
+  parseAddress,
+  whenOpen,
+  type TlsInput,
+  isSameToken,
+} from '../../wire/index.ts';
 import { HttpError } from './reply.ts';
 import { authorizeRequest } from './rights.ts';
 

@@ -5,8 +5,7 @@
 import { isIP } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { HttpRequest } from '../../connections/index.ts';
-import { certificateFault, isLoopback } from '../../wire/index.ts';
-import { isSameToken } from './auth/same-token.ts';
+import { certificateFault, isLoopback, isSameToken } from '../../wire/index.ts';
 import { HttpError } from './reply.ts';
 
 /**

@@ -5,12 +5,12 @@
  */
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { makeDirectory, namesIn } from '../../../log-store/directory.ts';
 import { holderFolder } from '../../../log-store/lock/holder-file.ts';
 import { dateNow } from '../../../system/index.ts';
-import { withShortPath } from '../../../wire/index.ts';
+import { withShortPath, connectError } from '../../../wire/index.ts';
 
 /** `process-START-STORE-RANDOM`: the date of its start, and the store that it names. */
 const NAME = /^process-(\d+)-([a-z]+)-[\da-f]+$/;
@@ -52,7 +52,7 @@ export class RunningProcesses {
   async #namesOtherStore(name: string): Promise<boolean> {
     const [, startedAt, store] = NAME.exec(name) ?? [];
     if (startedAt === undefined) return false;
-    const error = await errorOf(join(this.#folder, name));
+    const error = (await connectError(join(this.#folder, name)))?.code;
     // A newer process may be just about to listen.
     if (error === 'ECONNREFUSED' && Number(startedAt) < this.#startedAt) this.#remove(name);
     // The backlog of a paused process fills up.
@@ -66,13 +66,4 @@ export class RunningProcesses {
       // A name that is left costs a later process a failed connection.
     }
   }
-}
-
-/** Resolves to the code with which a connection fails. */
-function errorOf(file: string): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const socket = withShortPath(file, (path) => connect({ path }));
-    socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code));
-    socket.on('connect', () => resolve(void socket.destroy()));
-  });
 }

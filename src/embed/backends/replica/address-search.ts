@@ -1,5 +1,5 @@
 /** Finds the address of this replica among those that discovery lists, or by its route to one. */
-import { createServer, isIP } from 'node:net';
+import { isIP } from 'node:net';
 import { HoldfastError, messageOf } from '../../../base/index.ts';
 import { systemClientEnvironment } from '../../../client/index.ts';
 import { discoveryOf, dnsPortOf, type Discovery } from '../../../client/link/discovery.ts';
@@ -7,7 +7,7 @@ import { pause, WaitEnd } from '../../../client/time/waiting.ts';
 import type { Environment } from '../../../node/index.ts';
 import { checkNotAborted, startError } from '../../../server/lifecycle/start-error.ts';
 import { formatAddress, isAnyInterface, isLoopback } from '../../../wire/index.ts';
-import { lookupHost, parseAddress } from '../../../wire/index.ts';
+import { listenError, lookupHost, parseAddress } from '../../../wire/index.ts';
 import { listenAtOwnAddress, type OwnAddress } from '../../serving/own-address.ts';
 import type { Listeners } from '../../serving/served-registry.ts';
 import type { ReplicaSetup } from '../../setup/setup.ts';
@@ -105,14 +105,15 @@ async function openWhenListed<T>(
         why = `${address} does not resolve (${messageOf(error)}). Apart from that, ${NOT_LISTED}`;
       });
       if (local === undefined) continue;
-      const fault = await tryListening(local);
-      if (fault === 'EADDRINUSE') {
+      const fault = await listenError(local);
+      const isInUse = fault?.code === 'EADDRINUSE';
+      if (isInUse) {
         soonerMs = TAKEN_SOONER_MS;
         why = `another process listens at ${address}, so this one waits. ${BESIDE_REPLICA}`;
       }
       // Skip an address at which this process cannot listen. But with the option `listen` the port
       // is fixed, so let `open` report that it is in use.
-      if (fault !== undefined && (listen === undefined || fault !== 'EADDRINUSE')) continue;
+      if (fault !== undefined && (listen === undefined || !isInUse)) continue;
       try {
         return await open({ listen: listen ?? local, advertise: address });
       } catch (error) {
@@ -149,17 +150,6 @@ async function discoverInTime(
     .onAbortOf(signal, () => startError(undefined, signal))
     .after(DISCOVERY_TIMEOUT_MS, systemClientEnvironment, () => new HoldfastError('timeout', text));
   return await end.race(discovery()).finally(() => end.dispose());
-}
-
-/** Resolves to the system's error code if this process cannot listen there. */
-function tryListening(address: string): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const server = createServer((socket) => socket.destroy());
-    server.once('error', ({ code = '' }: NodeJS.ErrnoException) => resolve(code));
-    server.listen({ ...parseAddress(address), exclusive: true }, () => {
-      server.close(() => resolve(undefined));
-    });
-  });
 }
 
 export function withRemedyForScripts(error: HoldfastError): never {
