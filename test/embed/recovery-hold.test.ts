@@ -37,7 +37,7 @@ async function recover(service: Service, survivor: HoldfastNode, successors = 2)
   await until('the recovery', async () => {
     await link.ask(survivor.address, clusterId);
     return survivor.status().role === 'leader' && survivor.status().clusterId !== clusterId;
-  }).finally(link.close);
+  }).finally(() => link[Symbol.dispose]());
   return await starting;
 }
 

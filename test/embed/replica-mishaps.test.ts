@@ -32,7 +32,7 @@ async function crashAndRecover(service: Service, survivor: HoldfastNode): Promis
   await logged(service, /^warn this replica waits: no leader .*`holdfast recover --endpoints /);
   assert.deepEqual([service.running.size, survivor.status().clusterId], [1, clusterId]);
   const link = openOperatorLink('holdfast', undefined);
-  await link.ask(survivor.address, clusterId).finally(link.close);
+  await link.ask(survivor.address, clusterId).finally(() => link[Symbol.dispose]());
   return await starting;
 }
 

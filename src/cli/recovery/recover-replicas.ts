@@ -40,36 +40,31 @@ interface Findings {
 
 export async function recoverReplicas(recovery: ReplicaRecovery): Promise<void> {
   const { target, clusterName, abandon, format } = recovery;
-  const { ask, close } = openOperatorLink(clusterName, target.tls);
-  try {
-    const results = target.endpoints.map(async (one) => [one, await insist(ask, one)] as const);
-    const responses = await Promise.all(results);
-    if (abandon !== undefined && reportSuccessor(responses, abandon, format)) return;
-    const findings = findingsOf(responses);
-    const { clusterId, survivors, silent } = findings;
-    const { id: furthest, endpoint } = survivors[0]!;
-    if (abandon !== undefined && abandon !== clusterId) {
-      const text = `--abandon is '${abandon}', but the replicas belong to ${clusterId}`;
-      throw usageError(`${text}. Nothing was changed: run it without --abandon to see their state`);
-    }
-    if (format !== 'json') for (const line of consequences(findings)) printLine(line);
-    const successor = abandon && (await recoverAt((id) => ask(endpoint, id), abandon, furthest));
-    if (format === 'json') {
-      const logs = survivors.map(({ id, address, node }) => {
-        return { id, address, term: node?.lastTerm, index: node?.lastIndex };
-      });
-      printJson({ clusterId, furthest, survivors: logs, silent, successor });
-    } else if (successor) {
-      printLine(`${furthest} leads the new cluster ${successor}; the other replicas join it`);
-      printLine('it accepts writes once it has all its voters again: start the missing replicas');
-    } else {
-      printLine(
-        'nothing was changed. If a majority of the voters can come back, start them instead',
-      );
-      printLine(`to abandon the cluster, repeat the command with --abandon ${clusterId}`);
-    }
-  } finally {
-    close();
+  using link = openOperatorLink(clusterName, target.tls);
+  const { ask } = link;
+  const results = target.endpoints.map(async (one) => [one, await insist(ask, one)] as const);
+  const responses = await Promise.all(results);
+  if (abandon !== undefined && reportSuccessor(responses, abandon, format)) return;
+  const findings = findingsOf(responses);
+  const { clusterId, survivors, silent } = findings;
+  const { id: furthest, endpoint } = survivors[0]!;
+  if (abandon !== undefined && abandon !== clusterId) {
+    const text = `--abandon is '${abandon}', but the replicas belong to ${clusterId}`;
+    throw usageError(`${text}. Nothing was changed: run it without --abandon to see their state`);
+  }
+  if (format !== 'json') for (const line of consequences(findings)) printLine(line);
+  const successor = abandon && (await recoverAt((id) => ask(endpoint, id), abandon, furthest));
+  if (format === 'json') {
+    const logs = survivors.map(({ id, address, node }) => {
+      return { id, address, term: node?.lastTerm, index: node?.lastIndex };
+    });
+    printJson({ clusterId, furthest, survivors: logs, silent, successor });
+  } else if (successor) {
+    printLine(`${furthest} leads the new cluster ${successor}; the other replicas join it`);
+    printLine('it accepts writes once it has all its voters again: start the missing replicas');
+  } else {
+    printLine('nothing was changed. If a majority of the voters can come back, start them instead');
+    printLine(`to abandon the cluster, repeat the command with --abandon ${clusterId}`);
   }
 }
 

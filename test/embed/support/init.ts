@@ -32,7 +32,7 @@ export async function withInit<T>(
     return await starting;
   } finally {
     start.isSettled = true;
-    link.close();
+    link[Symbol.dispose]();
   }
 }
 

@@ -37,12 +37,8 @@ type Found = OfferResponse & { readonly endpoint: string };
  * @throws HoldfastError `configuration-mismatch` if a cluster exists, or may exist
  */
 export async function initReplicas(options: InitOptions): Promise<NewCluster> {
-  const link = openOperatorLink(options.clusterName, options.tls);
-  try {
-    return await begin(link, await choose(link, options), options);
-  } finally {
-    link.close();
-  }
+  using link = openOperatorLink(options.clusterName, options.tls);
+  return await begin(link, await choose(link, options), options);
 }
 
 /** Resolves to the replica that should bootstrap. Concurrent commands choose the same one. */

@@ -13,7 +13,7 @@ export {
 } from '../../../replica/index.ts';
 export type { OfferResponse, OfferResult } from '../../../transport/index.ts';
 
-export interface OperatorLink {
+export interface OperatorLink extends Disposable {
   /**
    * Asks a replica for its state. With `abandon`, a replica that has no leader also recovers that
    * cluster.
@@ -21,7 +21,6 @@ export interface OperatorLink {
   readonly ask: (endpoint: string, abandon?: string) => Promise<OfferResult>;
   /** Like `ask`, and lets a replica without a cluster bootstrap one in the next seconds. */
   readonly init: (endpoint: string) => Promise<OfferResult>;
-  readonly close: () => void;
 }
 
 /** The fields that every offer needs. With `abandon`, a replica ignores them. */
@@ -48,6 +47,6 @@ export function openOperatorLink(clusterName: string, given: ConnectOptions['tls
   return {
     ask: (endpoint, abandon = '') => send(endpoint, { abandon }),
     init: (endpoint) => send(endpoint, { abandon: '', init: true }),
-    close: () => offers.close(),
+    [Symbol.dispose]: () => offers.close(),
   };
 }
