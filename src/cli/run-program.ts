@@ -20,8 +20,7 @@ export interface RunOptions {
 export async function runProgram(program: Command, options: RunOptions = {}): Promise<number> {
   const { args = process.argv.slice(2), codeOf = exitCodeOf } = options;
   watchOutput(program.name(), () => printsJson(program));
-  throwInsteadOfExit(program);
-  printErrorsInOneLine(program);
+  takeOverErrors(program);
   program.hook('preAction', (_, command) => resolvePaths(command));
   try {
     checkDashValue(program, args);
@@ -52,12 +51,6 @@ function printsJson(program: Command): boolean {
   return program.opts<{ writeOut?: string }>().writeOut === 'json';
 }
 
-/** Makes every command throw instead of exiting, so that one place decides the exit code. */
-function throwInsteadOfExit(command: Command): void {
-  command.exitOverride();
-  for (const child of command.commands) throwInsteadOfExit(child);
-}
-
 /** Formats a Commander error as one line that ends with a pointer to `--help`. */
 function oneLine(text: string, command: string): string {
   const complaint = text
@@ -73,14 +66,18 @@ function oneLine(text: string, command: string): string {
   return `${complaint}; see ${command} --help`;
 }
 
-function printErrorsInOneLine(program: Command, command = program, parents = ''): void {
+/**
+ * Makes every command print an error in one line, and throw instead of exiting, so that one place
+ * decides the exit code.
+ */
+function takeOverErrors(program: Command, command = program, parents = ''): void {
   const name = `${parents}${command.name()}`;
-  command.configureOutput({
+  command.exitOverride().configureOutput({
     outputError: (text, write) => {
       const line = oneLine(text, name);
       const shown = printable(line);
       write(printsJson(program) ? `${usageJson(line)}\n` : `${program.name()}: ${shown}\n`);
     },
   });
-  for (const child of command.commands) printErrorsInOneLine(program, child, `${name} `);
+  for (const child of command.commands) takeOverErrors(program, child, `${name} `);
 }

@@ -11,6 +11,7 @@ import { SETTING_NAMES } from '../../src/settings/setting-tables.ts';
 import { fromEnvironment, type Settings } from '../../src/cli/config/sources.ts';
 import { startOptions } from '../../src/cli/config/start-options.ts';
 import { runCli, type CliResult } from './run-cli.ts';
+import { checkSpelling } from '../../src/settings/spelling.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-config-'));
 after(() => rmSync(directory, { recursive: true }));
@@ -34,6 +35,7 @@ function save(name: string, content: string | Uint8Array): string {
 }
 
 function variables(environment: Record<string, string>, ignored: string[] = []): Settings {
+  checkSpelling(environment, SETTING_NAMES);
   return fromEnvironment(environment, SETTING_NAMES, (name) => ignored.push(name));
 }
 

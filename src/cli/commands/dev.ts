@@ -1,7 +1,6 @@
 /**
  * The command dev: a whole cluster on this machine, one process for each node, durable by default.
  */
-import { EventEmitter, once } from 'node:events';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import {
@@ -107,9 +106,7 @@ async function runCluster(
   screen: Screen,
 ): Promise<string | undefined> {
   const peers = planned.map(({ id, endpoint }) => `${id}=${endpoint}`).join(',');
-  const ending = new EventEmitter();
-  const ended = once(ending, 'end').then(([failure]: (string | undefined)[]) => failure);
-  const end = (failure: string | undefined): void => void ending.emit('end', failure);
+  const { promise: ended, resolve: end } = Promise.withResolvers<string | undefined>();
   let phase: Phase = 'starting';
   const processes = planned.map(({ id, endpoint }, number) => {
     const nodeFlags = flags.store === 'memory' ? [] : ['--data', join(flags.data, id)];
@@ -121,7 +118,7 @@ async function runCluster(
       print: (line) => {
         if (!isExpected(phase, line)) screen.log({ id, number }, line);
       },
-      gaveUp: (reason) => end(reason),
+      gaveUp: end,
     });
   });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {

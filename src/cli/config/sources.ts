@@ -1,7 +1,6 @@
 /** Collects the settings of `serve` from its flags and from the environment, as they were typed. */
 import type { Command } from 'commander';
 import { checkNoRemovedVariables } from '../../settings/removed.ts';
-import { checkSpelling } from '../../settings/spelling.ts';
 import { FLAG_NAMES, OTHER_VARIABLES } from '../../settings/table.ts';
 import { ownVariables, PREFIX, variableOf, type Variables } from '../../settings/variable-names.ts';
 import { usageError } from '../exit.ts';
@@ -54,8 +53,8 @@ function isFlag(name: string): boolean {
 /**
  * Reads the settings from environment variables.
  *
- * @param ignored is called for a variable that resembles no setting: it may belong to a script
- * @throws HoldfastError `invalid-argument` for a misspelt name
+ * @param ignored is called for a variable that is no setting: it may belong to a script. The
+ * program has rejected a misspelt name before any command runs
  */
 export function fromEnvironment(
   environment: Variables,
@@ -63,16 +62,12 @@ export function fromEnvironment(
   ignored: (variable: string) => void,
 ): Settings {
   checkNoRemovedVariables(environment);
-  checkSpelling(environment, names);
   const known = new Map(names.map((name) => [variableOf(name), name]));
   const settings: Settings = new Map();
   for (const [variable, value] of ownVariables(environment)) {
     const name = known.get(variable);
-    if (name !== undefined) {
-      settings.set(name, { value, source: 'environment', place: variable });
-      continue;
-    }
-    if (!(variable in OTHER_VARIABLES)) ignored(variable);
+    if (name !== undefined) settings.set(name, { value, source: 'environment', place: variable });
+    else if (!(variable in OTHER_VARIABLES)) ignored(variable);
   }
   return settings;
 }
