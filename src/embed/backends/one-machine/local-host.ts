@@ -8,13 +8,12 @@ import type { RecoveredLog } from '../../../log-store/index.ts';
 import { readHolder, socketTo, type Holder } from '../../../log-store/lock/holder-file.ts';
 import { systemEnvironment, type Environment, type NodeLogger } from '../../../node/index.ts';
 import type { StatusReport } from '../../../protocol/index.ts';
-import { emptyRegistry, replayingInto, type RunningServer } from '../../../server/index.ts';
+import { emptyRegistry, type RunningServer } from '../../../server/index.ts';
 import type { ResolvedOptions } from '../../../server/lifecycle/server-options.ts';
 import type { DirectoryStore } from '../../../stores/directory-store.ts';
 import { admit } from '../../../stores/start-rule.ts';
 import { onAbort } from '../../../system/index.ts';
 import { newPortKey } from '../../../wire/index.ts';
-import { sourceOfRestore } from '../../find-backup.ts';
 import { openBackups } from '../../open-backups.ts';
 import { OriginCheck } from '../../origin-check.ts';
 import { checkRestoredSeed } from '../../restored-store.ts';
@@ -23,6 +22,7 @@ import { startRegistry, type ServedRegistry } from '../../serving/served-registr
 import type { LocalSetup } from '../../setup/setup.ts';
 import { markUse, usesOf } from '../../setup/start-facts.ts';
 import type { BackendEvents, OpenBackend } from '../backend.ts';
+import { founderOf } from '../first-state.ts';
 import { HolderLock } from './holder-lock.ts';
 import { obstacleTo } from './holder-socket.ts';
 import { backgroundEnvironment } from '../../service/lifetime.ts';
@@ -199,20 +199,15 @@ function startOf(
   stopNode: () => void,
 ): LocalStart {
   const { path: place, setup } = local;
-  const { server: resolved, restore, command } = setup;
-  const { id, address, clusterName, skipEntries, protection } = resolved;
-  const { mayLoseData } = setup.start;
-  const newMachine = () => replayingInto(emptyRegistry(resolved), environment);
-  const owner = { id, address, clusterName, place, skipEntries, backups, newMachine };
-  const openRestore = (given: string) => sourceOfRestore(given, environment);
-  const emptyState = () => emptyRegistry({ ...resolved, machines: [] }).snapshot();
-  const origin = { restore, openRestore, emptyState, seal: sealFileOf(place), mayLoseData };
+  const { server, start, command } = setup;
+  const owner = { ...founderOf(setup, backups, environment), place, seal: sealFileOf(place) };
   const advise = (advice: string, signal: AbortSignal) =>
     void serveAdvice(local, advice, signal).catch(() => undefined);
   const checkOrigin = (clusterId: string | undefined) =>
     check.runAfterLook(clusterId === undefined ? undefined : { place, id: clusterId });
-  const guards = { ifOwned: command && unreachedError(command), checkOrigin, protection };
-  return new LocalStart({ ...owner, ...origin, ...guards, advise, stopNode }, environment);
+  const guards = { protection: server.protection, mayLoseData: start.mayLoseData, checkOrigin };
+  const ifOwned = command && unreachedError(command);
+  return new LocalStart({ ...owner, ...guards, ifOwned, advise, stopNode }, environment);
 }
 
 /** See `SharedStoreHost.lacks`. */

@@ -1,33 +1,15 @@
 /** What the holder of one machine does before its node starts: the gate, and the first state. */
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
-import type { AutoBackups } from '../../../backups/index.ts';
 import { HoldfastError } from '../../../base/index.ts';
-import type { BackupSource } from '../../../client/index.ts';
 import type { LogStore } from '../../../log-store/index.ts';
 import { checkProtection, type Environment, type PortProtection } from '../../../node/index.ts';
-import {
-  checkUnsealed,
-  IdleStore,
-  OWN_SEED_ADDRESS,
-  writeEmptySeed,
-} from '../../../replica/index.ts';
-import {
-  NEEDS_REVERT,
-  readStoredMember,
-  WITHOUT_PEERS,
-  writeOrigin,
-} from '../../../replica/index.ts';
-import type {
-  GateView,
-  GateWait,
-  LogPosition,
-  StoreOwner,
-  Verdict,
-} from '../../../replica/index.ts';
+import { checkUnsealed, IdleStore } from '../../../replica/index.ts';
+import { NEEDS_REVERT, readStoredMember, WITHOUT_PEERS } from '../../../replica/index.ts';
+import type { GateView, GateWait, LogPosition, Verdict } from '../../../replica/index.ts';
 import { checkNotAborted } from '../../../server/lifecycle/start-error.ts';
 import { onAbort } from '../../../system/index.ts';
-import { restoreForReplica } from '../../restore.ts';
+import { writeFirstState, type Founder } from '../first-state.ts';
 import type { SealFile } from './seal-file.ts';
 
 /** A shorter downtime is a takeover, in which the cluster has not ceased to serve. */
@@ -41,17 +23,12 @@ const LACKS_BACKUP =
   'has its writes. Start that service on its disk. If that is lost for good, delete the files ' +
   '`owner-*.json` in HOLDFAST_BACKUPS to begin empty';
 
-interface LocalOptions extends StoreOwner {
+interface LocalOptions extends Founder {
   /** The data directory. */
   readonly place: string;
-  readonly backups: AutoBackups | undefined;
   readonly seal: SealFile;
   readonly protection?: PortProtection;
   readonly mayLoseData?: boolean | undefined;
-  readonly restore: string | undefined;
-  /** Opens the backup that `restore` names. By default that is a file. */
-  readonly openRestore?: (given: string) => Promise<BackupSource>;
-  readonly emptyState: () => AsyncIterable<Uint8Array>;
   /** Set for a release command, which fails with it while a service owns the backups. */
   readonly ifOwned?: Error | undefined;
   /** Shows a wait for a person outside the log, until the signal aborts. */
@@ -145,20 +122,10 @@ export class LocalStart {
   }
 
   async #begin(store: LogStore, signal: AbortSignal): Promise<void> {
-    const { backups, restore: file, place, id, clusterName, emptyState } = this.#options;
+    const { restore: file, place } = this.#options;
     await this.#pass(undefined, signal);
     await this.#options.checkOrigin?.(undefined);
-    const peers = { [id]: OWN_SEED_ADDRESS };
-    const writers = {
-      backup: () => backups?.writeSeed(store, id),
-      file: async () => {
-        const source = (await this.#options.openRestore?.(file!)) ?? file!;
-        await restoreForReplica({ file: source, store, id, clusterName, peers });
-      },
-      empty: () => writeEmptySeed(store, this.#options, emptyState(), this.#environment),
-    };
-    const facts = { hasBackup: backups?.hasBackup === true, hasFile: file !== undefined };
-    const origin = await writeOrigin(facts, writers);
+    const origin = await writeFirstState(store, this.#options, this.#environment);
     if (origin === 'file') {
       this.#environment.log('warn', `${place} had no data, so it begins from the backup ${file}`);
     }

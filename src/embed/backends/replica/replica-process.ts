@@ -7,32 +7,20 @@ import type { LogStore } from '../../../log-store/index.ts';
 import type { Metric } from '../../../metrics/index.ts';
 import type { Environment, NodeStatus, RaftNode } from '../../../node/index.ts';
 import type { StatusReport } from '../../../protocol/index.ts';
-import { OWN_SEED_ADDRESS, writeEmptySeed, Replica } from '../../../replica/index.ts';
-import {
-  chooseOrigin,
-  writeOrigin,
-  type Origin,
-  type OriginFacts,
-} from '../../../replica/index.ts';
+import { Replica } from '../../../replica/index.ts';
+import { chooseOrigin, type Origin } from '../../../replica/index.ts';
 import type { HostedNode, IdleStore, NodeStart, ReplicaSettings } from '../../../replica/index.ts';
-import type { StoredMember, StoreEdit, StoreOwner } from '../../../replica/index.ts';
-import {
-  emptyRegistry,
-  replayingInto,
-  reportOf,
-  serveAsSpare,
-  stateBudget,
-} from '../../../server/index.ts';
+import type { StoredMember, StoreEdit } from '../../../replica/index.ts';
+import { emptyRegistry, reportOf, serveAsSpare, stateBudget } from '../../../server/index.ts';
 import type { RunningServer } from '../../../server/index.ts';
 import { OfferClient, ReplicaPort } from '../../../transport/index.ts';
 import { Leaderships } from '../../leaderships.ts';
 import { processMetrics } from '../../serving/process-metrics.ts';
 import { serveRegistry } from '../../serving/served-registry.ts';
 import type { Listeners, ServedRegistry } from '../../serving/served-registry.ts';
-import { sourceOfRestore } from '../../find-backup.ts';
 import type { OriginCheck } from '../../origin-check.ts';
-import { restoreForReplica } from '../../restore.ts';
 import type { ReplicaSetup } from '../../setup/setup.ts';
+import { writeFirstState, founderOf } from '../first-state.ts';
 import { replicaMetrics } from './replica-metrics.ts';
 import { memberView, spareView } from './replica-views.ts';
 
@@ -144,13 +132,6 @@ export class ReplicaProcess {
     const { id, address } = this.setup.server;
     const { clusterId, leaderAddress, members } = this.replica;
     const leader = members.find((one) => one.address === leaderAddress)?.id as NodeStatus['leader'];
-    const indexes = {
-      commitIndex: 0,
-      appliedIndex: 0,
-      snapshotIndex: 0,
-      firstIndex: 0,
-      lastIndex: 0,
-    };
     return {
       id,
       address,
@@ -159,7 +140,11 @@ export class ReplicaProcess {
       term: 0,
       leader,
       leaderAddress,
-      ...indexes,
+      commitIndex: 0,
+      appliedIndex: 0,
+      snapshotIndex: 0,
+      firstIndex: 0,
+      lastIndex: 0,
       clusterTime: 0,
       clusterId,
       storeId: '',
@@ -219,29 +204,16 @@ export class ReplicaProcess {
   }
 
   async #editStore(edit: StoreEdit): Promise<void> {
-    const { idle } = this.#options;
+    const { idle, environment, setup } = this.#options;
+    const { backups } = this.listeners;
+    const facts = { hasBackup: backups?.hasBackup === true, hasFile: setup.restore !== undefined };
     // A survivor without data begins with what a new cluster would.
-    if (edit.type === 'recover' && !edit.hasData && chooseOrigin(this.#originFacts()) === 'file') {
+    if (edit.type === 'recover' && !edit.hasData && chooseOrigin(facts) === 'file') {
       await idle.empty();
       await idle.release();
       await this.#writeOrigin();
     }
-    await idle.edit(edit, this.#owner());
-  }
-
-  #owner(): StoreOwner {
-    const { id, address, clusterName, skipEntries } = this.setup.server;
-    const { environment, listeners } = this.#options;
-    const newMachine = (): ReturnType<StoreOwner['newMachine']> =>
-      replayingInto(emptyRegistry(this.setup.server), environment);
-    return {
-      id,
-      address,
-      clusterName,
-      skipEntries,
-      newMachine,
-      backups: listeners.backups,
-    };
+    await idle.edit(edit, founderOf(setup, backups, environment));
   }
 
   #spareReport(): StatusReport {
@@ -256,7 +228,7 @@ export class ReplicaProcess {
   #show(served: ServedRegistry | undefined): void {
     this.#served = served;
     const { http: listener, tls } = this.listeners;
-    const replica = { status: () => this.replica.status(), advice: () => this.replica.advice };
+    const { replica } = this;
     if (served !== undefined) return listener.started(memberView(served.view, replica));
     const spare = { metrics: () => this.metrics(), status: () => this.#spareReport() };
     // Authentication can be enabled only if the replicas have a certificate authority.
@@ -333,26 +305,10 @@ export class ReplicaProcess {
     return served;
   }
 
-  #originFacts(): OriginFacts {
-    const hasBackup = this.listeners.backups?.hasBackup === true;
-    return { hasBackup, hasFile: this.setup.restore !== undefined };
-  }
-
   async #writeOrigin(): Promise<Origin> {
-    const { store, listeners, environment, origin } = this.#options;
+    const { setup, store, listeners, environment, origin } = this.#options;
     await origin.run();
-    const { id, clusterName } = this.setup.server;
-    const peers = { [id]: OWN_SEED_ADDRESS };
-    const emptyState = (): AsyncIterable<Uint8Array> =>
-      emptyRegistry({ ...this.setup.server, machines: [] }).snapshot();
-    const writers = {
-      backup: () => listeners.backups?.writeSeed(store, id),
-      file: async () => {
-        const file = await sourceOfRestore(this.setup.restore!, environment);
-        await restoreForReplica({ file, store, id, clusterName, peers });
-      },
-      empty: () => writeEmptySeed(store, this.setup.server, emptyState(), environment),
-    };
-    return await writeOrigin(this.#originFacts(), writers);
+    const founder = founderOf(setup, listeners.backups, environment);
+    return await writeFirstState(store, founder, environment);
   }
 }

@@ -1,24 +1,19 @@
 /** Adapts a replica for the HTTP gateway, as a member and as a spare. */
-import { NEWEST_LEVEL, type ReplicaStatus } from '../../../base/index.ts';
+import { NEWEST_LEVEL } from '../../../base/index.ts';
 import type { Check, HttpNode } from '../../../gateways/http/index.ts';
-
-export interface ShownReplica {
-  readonly status: () => ReplicaStatus;
-  /** What a person must do; '' if nothing. */
-  readonly advice: () => string;
-}
+import type { Replica } from '../../../replica/index.ts';
 
 /**
  * Reports the replica's readiness rather than its node's, so a replica stays ready without a
  * leader.
  */
-function readinessOf({ status, advice }: ShownReplica): Check[] {
-  const { waitsFor } = status();
+function readinessOf(replica: Replica): Check[] {
+  const { waitsFor } = replica.status();
   if (waitsFor !== '') return [{ name: 'replica', fault: waitsFor }];
-  return [{ name: 'replica', fault: undefined, advice: advice() || undefined }];
+  return [{ name: 'replica', fault: undefined, advice: replica.advice || undefined }];
 }
 
-export function memberView(node: HttpNode, replica: ShownReplica): HttpNode {
+export function memberView(node: HttpNode, replica: Replica): HttpNode {
   // Inherit from the node's view: a copy would evaluate its getters only once.
   return Object.assign(Object.create(node) as HttpNode, {
     readiness: () => readinessOf(replica),
@@ -28,7 +23,7 @@ export function memberView(node: HttpNode, replica: ShownReplica): HttpNode {
 
 export function spareView(
   { metrics, status }: Pick<HttpNode, 'metrics' | 'status'>,
-  replica: ShownReplica,
+  replica: Replica,
   mayBeClosed: boolean,
 ): HttpNode {
   return {

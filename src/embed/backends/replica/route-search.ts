@@ -27,8 +27,7 @@ interface Ports {
 }
 
 export class RouteSearch {
-  readonly #port: number | undefined;
-  readonly #dnsPort: number | undefined;
+  readonly #ports: Ports;
   readonly #aloneFromMs: number;
   readonly #backups: AutoBackups | undefined;
   readonly #environment: Environment;
@@ -36,13 +35,8 @@ export class RouteSearch {
   /** Infinity during a search. */
   #searchesAtMs: number;
 
-  constructor(
-    { port, dnsPort }: Ports,
-    backups: AutoBackups | undefined,
-    environment: Environment,
-  ) {
-    this.#port = port;
-    this.#dnsPort = dnsPort;
+  constructor(ports: Ports, backups: AutoBackups | undefined, environment: Environment) {
+    this.#ports = ports;
     this.#aloneFromMs = environment.now() + ALONE_MS;
     this.#backups = backups;
     this.#environment = environment;
@@ -52,7 +46,7 @@ export class RouteSearch {
   /** Returns the result of the last search, and begins another if that is due. */
   ownAddresses(listed: readonly string[]): readonly string[] {
     if (this.#environment.now() >= this.#searchesAtMs) void this.#search(listed);
-    const port = this.#port ?? this.#dnsPort;
+    const port = this.#ports.port ?? this.#ports.dnsPort;
     const isAlone = listed.length === 0 && this.#environment.now() >= this.#aloneFromMs;
     return this.#found.length === 0 && isAlone && port ? soleAddress(port) : this.#found;
   }
@@ -67,7 +61,8 @@ export class RouteSearch {
   }
 
   async #towards(others: readonly string[]): Promise<string[]> {
-    const tries = others.slice(0, MAX_TRIED).map((other) => ownAddressTowards(other, this.#port));
+    const { port } = this.#ports;
+    const tries = others.slice(0, MAX_TRIED).map((other) => ownAddressTowards(other, port));
     return await Promise.any(tries).then(
       (own) => [own],
       () => [],
