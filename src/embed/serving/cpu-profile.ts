@@ -22,27 +22,18 @@ export async function cpuProfile(durationMs: number): Promise<string> {
       "the node's process is being profiled already: try again later",
     );
   }
+  using ending = new DisposableStack();
   running += 1;
-  try {
-    return await profileFor(durationMs);
-  } finally {
-    running -= 1;
-  }
-}
-
-async function profileFor(durationMs: number): Promise<string> {
+  ending.defer(() => void (running -= 1));
   // Imported lazily, since some builds of Node.js lack the inspector.
   const { Session } = await import('node:inspector/promises');
   const session = new Session();
   session.connect();
-  try {
-    await session.post('Profiler.enable');
-    await session.post('Profiler.start');
-    // The timer must not keep the process alive.
-    await new Promise<void>((resolve) => void setTimeout(resolve, durationMs).unref());
-    const { profile } = await session.post('Profiler.stop');
-    return JSON.stringify(profile);
-  } finally {
-    session.disconnect();
-  }
+  ending.defer(() => session.disconnect());
+  await session.post('Profiler.enable');
+  await session.post('Profiler.start');
+  // The timer must not keep the process alive.
+  await new Promise<void>((resolve) => void setTimeout(resolve, durationMs).unref());
+  const { profile } = await session.post('Profiler.stop');
+  return JSON.stringify(profile);
 }

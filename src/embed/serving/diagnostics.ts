@@ -1,43 +1,59 @@
 /** Serves an operator's diagnostic requests about a node: see `Diagnostic`. */
 import { unreachable } from '../../base/index.ts';
-import type { CompareOptions, NodeLogger, StateVerification } from '../../node/index.ts';
-import { formatMetrics, type Metric } from '../../metrics/index.ts';
-import type { Diagnose } from '../../server/index.ts';
+import type { NodeLogger, StateVerification } from '../../node/index.ts';
+import { formatMetrics } from '../../metrics/index.ts';
+import type { Diagnose, RunningServer } from '../../server/index.ts';
 import { cpuProfile } from './cpu-profile.ts';
 import { processReport } from './process-report.ts';
+import type { NodeSetup } from '../setup/setup.ts';
+import { shownConfiguration } from './configuration.ts';
+import { processMetrics } from './process-metrics.ts';
+import type { Listeners, ServedRegistry } from './served-registry.ts';
 
-export interface DiagnosedNode {
-  readonly log: NodeLogger;
-  metrics(): readonly Metric[];
-  /** The options that the node runs with, without secrets. */
-  configuration(): object;
-  compareMachines(options: CompareOptions): Promise<StateVerification>;
-}
+const NOTHING_COMPARED: StateVerification = { index: 0, diverged: false, members: [] };
 
-export function diagnosticsOf(node: DiagnosedNode): Diagnose {
+/** @param started returns the node, once it takes part in its cluster */
+export function diagnosticsOf(
+  setup: NodeSetup,
+  { tls, log }: Listeners,
+  started: () => ServedRegistry | undefined,
+): Diagnose {
   return async (asked) => {
+    const { server, view } = started() ?? {};
     switch (asked.type) {
       case 'logLevel':
-        if (asked.level !== undefined) node.log.level = asked.level;
-        return node.log.level;
+        if (asked.level !== undefined) log.level = asked.level;
+        return log.level;
       case 'log':
-        return textOf(node.log);
+        return textOf(log);
       case 'metrics':
-        return formatMetrics(node.metrics());
+        return formatMetrics(view?.metrics() ?? processMetrics(tls?.expiresAt));
       case 'configuration':
-        return pretty(node.configuration());
+        return pretty({
+          ...shownConfiguration(setup),
+          address: server?.address,
+          limits: server?.registry.view.limits,
+          logLevel: log.level,
+        });
       case 'process':
         return pretty(await processReport(asked.durationMs));
       case 'profile':
         return await cpuProfile(asked.durationMs);
-      case 'machines': {
-        const { timeoutMs, values } = asked;
-        return JSON.stringify(await node.compareMachines({ timeoutMs, values }));
-      }
+      case 'machines':
+        return JSON.stringify(server ? await compareMachines(server, asked) : NOTHING_COMPARED);
       default:
         return unreachable(asked);
     }
   };
+}
+
+async function compareMachines(
+  { node, registry }: RunningServer,
+  { timeoutMs, values }: { readonly timeoutMs: number; readonly values: boolean },
+): Promise<StateVerification> {
+  const { machines, jobs } = registry.view;
+  if (machines.inForce.size === 0 && jobs === undefined) return NOTHING_COMPARED;
+  return await node.compareStates({ timeoutMs, values, onlyEntries: true });
 }
 
 function textOf(log: NodeLogger): string {

@@ -4,14 +4,6 @@ import type { EtcdApiServer, EtcdNode } from '../../gateways/etcd/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import { clientOn, GatewayBackpressure, type RunningServer } from '../../server/index.ts';
-import { onDemand } from '../on-demand.ts';
-
-/** Loads and creates the etcd server, if the option is on. */
-export async function etcdServer(isOn: boolean): Promise<EtcdApiServer | undefined> {
-  if (!isOn) return undefined;
-  const etcd = await onDemand.etcd();
-  return new etcd.EtcdApiServer();
-}
 
 /**
  * Adds etcd's metrics for the route `/metrics`. `node.metrics()` omits them, since a program that

@@ -4,12 +4,17 @@
  */
 import { hostname } from 'node:os';
 import { clientOn, type RoutedClient } from '../../client/client-on-route.ts';
-import { embeddedRoute, openMembers, type DialOptions } from '../../client/embedded.ts';
+import {
+  embeddedRoute,
+  openMembers,
+  type DialOptions,
+  routeAsUser,
+  type ActingUser,
+} from '../../client/embedded.ts';
 import type { Registry } from '../../client/index.ts';
 import type { PageRegistry, PageUser } from '../../gateways/http/index.ts';
 import type { OpenChannel } from '../../protocol/index.ts';
 import type { RunningServer } from '../../server/index.ts';
-import { LeaderView } from './leader-view.ts';
 
 /** The most clients to keep open. Beyond it, the least recently used one is closed. */
 const MAX_OPEN = 100;
@@ -17,7 +22,10 @@ const NAME = 'the live page';
 
 interface Opened {
   readonly registry: PageRegistry;
-  readonly leader: LeaderView;
+  readonly options: DialOptions;
+  readonly user: ActingUser;
+  /** A client of the node that led at the last call of `throughLeader`. */
+  leader?: { readonly address: string; readonly registry: Registry };
 }
 
 export class PageRegistries {
@@ -41,8 +49,22 @@ export class PageRegistries {
     return this.#openedFor(user).registry;
   }
 
+  /**
+   * Returns a client that reaches the leader on behalf of the user, since only the leader knows the
+   * remaining TTLs of sessions. If this node leads or knows no leader, it is that of `of`.
+   */
   throughLeader(user: PageUser): Registry {
-    return this.#openedFor(user).leader.registry();
+    const opened = this.#openedFor(user);
+    const { id, leader, leaderAddress: address } = this.#server.node.status();
+    if (leader === undefined || leader === id || address === undefined) return opened.registry;
+    if (opened.leader?.address !== address) {
+      void opened.leader?.registry.close();
+      const { options } = opened;
+      const route = routeAsUser(options, address, opened.user);
+      const { registry } = clientOn(route, options.environment, options.settings);
+      opened.leader = { address, registry };
+    }
+    return opened.leader.registry;
   }
 
   close(): void {
@@ -58,10 +80,10 @@ export class PageRegistries {
     const opened = this.#open.get(key) ?? this.#make(user);
     this.#open.delete(key);
     this.#open.set(key, opened);
-    const [[oldest, unused] = []] = this.#open;
-    if (this.#open.size > MAX_OPEN && oldest !== undefined) {
+    for (const [oldest, unused] of this.#open) {
+      if (this.#open.size <= MAX_OPEN) break;
       this.#open.delete(oldest);
-      if (unused !== undefined) close(unused);
+      close(unused);
     }
     return opened;
   }
@@ -74,8 +96,7 @@ export class PageRegistries {
     const openChannel: OpenChannel = (events) =>
       this.#server.service.openChannel(events, login, client);
     const { registry } = this.#clientOver(openChannel, options);
-    const status = (): ReturnType<RunningServer['node']['status']> => this.#server.node.status();
-    return { registry, leader: new LeaderView(registry, options, status, { login, token }) };
+    return { registry, options, user: { login, token } };
   }
 
   #clientOver(openChannel: OpenChannel, options: DialOptions): RoutedClient {
@@ -86,6 +107,6 @@ export class PageRegistries {
 }
 
 function close({ registry, leader }: Opened): void {
-  leader.close();
+  void leader?.registry.close();
   void registry.close();
 }

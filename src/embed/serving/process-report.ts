@@ -9,13 +9,18 @@ const RESOLUTION_MS = 10;
 
 /** Observes the process for `durationMs`, and returns the report. */
 export async function processReport(durationMs: number): Promise<object> {
-  const collector = watchCollector();
+  const pausesMs: number[] = [];
+  const collector = new PerformanceObserver((list) => {
+    for (const { duration } of list.getEntries()) pausesMs.push(duration);
+  });
+  collector.observe({ entryTypes: ['gc'] });
   const delays = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
   const before = performance.eventLoopUtilization();
   delays.enable();
   // The timer must not keep the process alive.
   await new Promise<void>((resolve) => void setTimeout(resolve, durationMs).unref());
   delays.disable();
+  collector.disconnect();
   const { utilization } = performance.eventLoopUtilization(before);
   return {
     node: process.version,
@@ -32,7 +37,11 @@ export async function processReport(durationMs: number): Promise<object> {
       },
       resolutionMs: RESOLUTION_MS,
     },
-    garbageCollection: collector.end(),
+    garbageCollection: {
+      pauses: pausesMs.length,
+      totalMs: pausesMs.reduce((sum, one) => sum + one, 0),
+      longestMs: Math.max(0, ...pausesMs),
+    },
     resources: countsOf(process.getActiveResourcesInfo()),
     machine: {
       processors: availableParallelism(),
@@ -51,21 +60,6 @@ export async function processReport(durationMs: number): Promise<object> {
 /** Converts to milliseconds, with two decimals. */
 function ms(nanoseconds: number): number {
   return Math.round(nanoseconds / 1e4) / 100;
-}
-
-function watchCollector(): { end(): object } {
-  const pausesMs: number[] = [];
-  const observer = new PerformanceObserver((list) => {
-    for (const { duration } of list.getEntries()) pausesMs.push(duration);
-  });
-  observer.observe({ entryTypes: ['gc'] });
-  return {
-    end: () => {
-      observer.disconnect();
-      const totalMs = pausesMs.reduce((sum, one) => sum + one, 0);
-      return { pauses: pausesMs.length, totalMs, longestMs: Math.max(0, ...pausesMs) };
-    },
-  };
 }
 
 /** How many sockets, timers and so on are open. */

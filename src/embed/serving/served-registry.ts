@@ -1,6 +1,6 @@
 /** Runs a node of the registry with its ports. It builds no client for the program. */
 import type { AutoBackups } from '../../backups/index.ts';
-import { SharedCall, stopPlan, type StateVerification, type StopPlan } from '../../base/index.ts';
+import { SharedCall, stopPlan, type StopPlan } from '../../base/index.ts';
 import { namedForNode, type DialOptions } from '../../client/embedded.ts';
 import type { EtcdApiServer } from '../../gateways/etcd/index.ts';
 import type { HttpNode } from '../../gateways/http/index.ts';
@@ -8,23 +8,20 @@ import type { LogStore } from '../../log-store/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { NodeLogger, RaftNode } from '../../node/index.ts';
 import { startServer } from '../../server/index.ts';
-import type { Diagnose, RunningServer, ServerHooks } from '../../server/index.ts';
+import type { RunningServer, ServerHooks } from '../../server/index.ts';
 import { RenewableTls } from '../../transport/index.ts';
 import type { NodeControls } from '../backends/backend.ts';
 import { loggingTo } from '../client-log.ts';
 import { Leaderships } from '../leaderships.ts';
 import type { NodeSetup } from '../setup/setup.ts';
 import { backupMetrics } from './backup-metrics.ts';
-import { shownConfiguration } from './configuration.ts';
 import { diagnosticsOf } from './diagnostics.ts';
-import { etcdServer, etcdView, withEtcdNames } from './etcd-gateway.ts';
+import { etcdView, withEtcdNames } from './etcd-gateway.ts';
 import { openHttpListener, type HttpListener } from './http-listener.ts';
 import { registryView } from './http-view.ts';
 import { PageRegistries } from './page-registries.ts';
-import { processMetrics } from './process-metrics.ts';
 import { raftControls } from './raft-controls.ts';
-
-const NOTHING_COMPARED: StateVerification = { index: 0, diverged: false, members: [] };
+import { onDemand } from '../on-demand.ts';
 
 /** What a process has before its node starts, and keeps while its nodes start and stop. */
 export interface Around {
@@ -68,7 +65,7 @@ export async function openListeners(
 ): Promise<Listeners> {
   const { ports, server } = setup;
   const tls = server.tls && new RenewableTls(server.tls, around.log);
-  const etcd = await etcdServer(ports.etcd);
+  const etcd = ports.etcd ? new (await onDemand.etcd()).EtcdApiServer() : undefined;
   const http = await openHttpListener(setup, { ...around, tls, signal, mounted: etcd });
   return { ...around, tls, http, etcd };
 }
@@ -105,7 +102,7 @@ export async function serveRegistry(
     {
       log,
       connections: http.connections,
-      diagnose: diagnoseOf(setup, listeners, () => started),
+      diagnose: diagnosticsOf(setup, listeners, () => started),
       onLeadership: leading.changed,
       backups: () => backups?.status(),
       onHttp: http.onHttp,
@@ -171,28 +168,4 @@ async function saveForRestart(
   const isAlone = Object.keys(node.members ?? {}).length === 1;
   if (isAlone && registry.machines.inForce.size > 0) service.stopAccepting();
   await node.saveForRestart(skip, snapshotMs);
-}
-
-function diagnoseOf(
-  setup: NodeSetup,
-  { tls, log }: Listeners,
-  started: () => ServedRegistry | undefined,
-): Diagnose {
-  return diagnosticsOf({
-    log,
-    metrics: () => started()?.view.metrics() ?? processMetrics(tls?.expiresAt),
-    configuration: () => ({
-      ...shownConfiguration(setup),
-      address: started()?.server.address,
-      limits: started()?.server.registry.view.limits,
-      logLevel: log.level,
-    }),
-    compareMachines: async (asked) => {
-      const server = started()?.server;
-      if (server === undefined) return NOTHING_COMPARED;
-      const { machines, jobs } = server.registry.view;
-      if (machines.inForce.size === 0 && jobs === undefined) return NOTHING_COMPARED;
-      return await server.node.compareStates({ ...asked, onlyEntries: true });
-    },
-  });
 }

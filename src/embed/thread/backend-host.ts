@@ -14,7 +14,7 @@ import type { NodeSetup } from '../setup/setup.ts';
 import { plainMetrics, type Hello, type NodeCall, type ProgramCalls } from './contract.ts';
 import type { StartedBackend, Ways, WorkerCalls, WorkerReads } from './contract.ts';
 import type { ThreadClock } from './environment.ts';
-import { HandlerWatch } from './handler-watch.ts';
+import { watchHandlers } from './handler-watch.ts';
 import { PortCalls, sentError, type SentError } from './port-calls.ts';
 import { serveEndpoint } from './port-endpoints.ts';
 import { shareLeadership } from './shared-leadership.ts';
@@ -126,7 +126,7 @@ export class BackendHost implements WorkerCalls {
       if (this.#runningHandlers > 0) return "the state machines' side effects";
       return isRead ? 'the work of `leaderships()`' : undefined;
     };
-    void new HandlerWatch(this.#clock, node, ping, work).during(this.#left.promise);
+    void this.#left.promise.then(watchHandlers(this.#clock, node, ping, work));
   }
 
   stop(plan: StopPlan): Promise<void> {

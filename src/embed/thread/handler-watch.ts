@@ -14,55 +14,39 @@ const SILENT_MS = 5_000;
  */
 const AGAIN_MS = 10_000;
 
-export class HandlerWatch {
-  readonly #clock: ThreadClock;
-  readonly #node: NodeControls;
-  readonly #ping: () => Promise<unknown>;
-  readonly #work: () => string | undefined;
+/**
+ * Pings the program's thread until the returned function is called.
+ * @param work names what the program does as the leader, if anything
+ */
+export function watchHandlers(
+  clock: ThreadClock,
+  node: NodeControls,
+  ping: () => Promise<unknown>,
+  work: () => string | undefined,
+): () => void {
   /** When the pending ping was sent. */
-  #pingedAtMs: number | undefined;
-  #transferredAtMs = -Infinity;
-
-  /** @param work names what the program does as the leader, if anything */
-  constructor(
-    clock: ThreadClock,
-    node: NodeControls,
-    ping: () => Promise<unknown>,
-    work: () => string | undefined,
-  ) {
-    this.#clock = clock;
-    this.#work = work;
-    this.#node = node;
-    this.#ping = ping;
-  }
-
-  /** Pings the program's thread until `running` has settled. */
-  async during(running: Promise<void>): Promise<void> {
-    const { timers } = this.#clock;
-    const check = (): void => {
-      cancel = timers.setTimer(CHECK_INTERVAL_MS, check);
-      this.#check(this.#clock.sharedNow());
-    };
-    let cancel = timers.setTimer(CHECK_INTERVAL_MS, check);
-    await running.finally(() => cancel());
-  }
-
-  #check(nowMs: number): void {
-    if (this.#pingedAtMs === undefined) {
-      this.#pingedAtMs = nowMs;
-      const responded = (): void => (this.#pingedAtMs = undefined);
-      this.#ping().then(responded, responded);
+  let pingedAtMs: number | undefined;
+  let transferredAtMs = -Infinity;
+  const responded = (): void => (pingedAtMs = undefined);
+  const check = (): void => {
+    cancel = clock.timers.setTimer(CHECK_INTERVAL_MS, check);
+    const nowMs = clock.sharedNow();
+    if (pingedAtMs === undefined) {
+      pingedAtMs = nowMs;
+      ping().then(responded, responded);
       return;
     }
-    if (nowMs - this.#pingedAtMs < SILENT_MS || nowMs - this.#transferredAtMs < AGAIN_MS) return;
-    const { role, membership } = this.#node.status();
-    const work = this.#work();
-    if (work === undefined || role !== 'leader' || membership?.voters.length === 1) return;
-    this.#transferredAtMs = nowMs;
+    if (nowMs - pingedAtMs < SILENT_MS || nowMs - transferredAtMs < AGAIN_MS) return;
+    const { role, membership } = node.status();
+    const blocked = work();
+    if (blocked === undefined || role !== 'leader' || membership?.voters.length === 1) return;
+    transferredAtMs = nowMs;
     const what = `the event loop of the program has been blocked for ${SILENT_MS} ms`;
     const next = 'transferring leadership. Split long synchronous work, or move it to a worker';
-    this.#node.log.write('warn', `${what}, so it cannot run ${work}: ${next}`);
+    node.log.write('warn', `${what}, so it cannot run ${blocked}: ${next}`);
     // A failed transfer is retried after `AGAIN_MS`.
-    this.#node.transfer(undefined, {}).catch(() => undefined);
-  }
+    node.transfer(undefined, {}).catch(() => undefined);
+  };
+  let cancel = clock.timers.setTimer(CHECK_INTERVAL_MS, check);
+  return () => cancel();
 }
