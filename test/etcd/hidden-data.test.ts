@@ -48,7 +48,7 @@ const ETCD: readonly (readonly [path: string, body: object])[] = [
 const MOVING = /^(?:revision|authRevision|now|newest|remainingMs)$/;
 
 test('[SM-155] every view of the page is checked', () => {
-  const views = UI_ROUTES.map(([route]) => route).filter((route) => route.startsWith('GET '));
+  const views = Object.keys(UI_ROUTES).filter((route) => route.startsWith('GET '));
   assert.deepEqual(Object.keys(PAGE).toSorted(), views.toSorted());
 });
 

@@ -110,7 +110,8 @@ function isFromHere({ socket, headers, httpVersion }: HttpRequest): boolean {
  * needed, since browsers match the node's certificate against the name.
  */
 function checkHost({ headers }: HttpRequest, names: readonly string[]): void {
-  const host = hostIn(`http://${headers.host ?? ''}`) ?? '';
+  const named = URL.parse(`http://${headers.host ?? ''}`)?.hostname ?? '';
+  const host = plainName(named.replace(/^\[(.*)\]$/, '$1'));
   const isLocal = host === 'localhost' || host.endsWith('.localhost') || UNSPECIFIED.has(host);
   if (isLocal || (isIP(host) !== 0 && isLoopback(host))) return;
   if (names.some((name) => plainName(name) === host)) return;
@@ -128,20 +129,9 @@ const UNSPECIFIED: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
 function checkOrigin({ headers }: HttpRequest): void {
   const { origin, host = '' } = headers;
   const site = headers['sec-fetch-site'];
-  const isOwnPage = origin === undefined || hostAndPortIn(origin) === host.toLowerCase();
+  const isOwnPage = origin === undefined || URL.parse(origin)?.host === host.toLowerCase();
   if (isOwnPage && (site === undefined || site === 'same-origin' || site === 'none')) return;
   throw new HttpError(403, "cross-site requests are not allowed: open the node's own page");
-}
-
-/** The host and port in a URL; undefined when it has none. */
-function hostAndPortIn(url: string): string | undefined {
-  return URL.canParse(url) ? new URL(url).host : undefined;
-}
-
-/** The host in a URL, as `plainName` writes it; undefined when it has none. */
-function hostIn(url: string): string | undefined {
-  if (!URL.canParse(url)) return undefined;
-  return plainName(new URL(url).hostname.replace(/^\[(.*)\]$/, '$1'));
 }
 
 /** Normalizes a host name: lowercase, and without a trailing dot. */

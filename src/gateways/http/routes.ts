@@ -33,7 +33,7 @@ export const ROUTES: Routes = new Map<string, Route>([
     'POST /logout',
     { right: 'enter', handle: (call) => liveIn(call).principals.leave(call.request) },
   ],
-  ...UI_ROUTES,
+  ...Object.entries(UI_ROUTES),
 ]);
 
 /** Which routes are enabled: all, all but the live page, or only those that etcd clients use. */

@@ -52,7 +52,8 @@ export class Principals {
     const { socket, headers } = request;
     if (logins === undefined) {
       if (trust === 'stranger') throw unauthenticatedError();
-      return principalAt(request, GUEST, NO_USERS, { key: '', isKnown: true, hasCookie: false });
+      const guest = { login: GUEST, key: '', isKnown: true, hasCookie: false };
+      return { ...originOf(request), ...NO_USERS, ...guest };
     }
     await logins.whenReady();
     const proven = await this.#proven(request, trust, logins);
@@ -61,12 +62,9 @@ export class Principals {
     const access = logins.accessOf(login);
     if (access === undefined) throw rejectionFor(logins);
     const hasCookie = proven !== undefined && headers.authorization === undefined;
-    const principal = principalAt(request, login, access, {
-      key: `${login} ${logins.changedAt} ${hasCookie}`,
-      isKnown: login !== GUEST || logins.isOpen,
-      hasCookie,
-    });
-    return { ...principal, token };
+    const key = `${login} ${logins.changedAt} ${hasCookie}`;
+    const isKnown = login !== GUEST || logins.isOpen;
+    return { login, ...originOf(request), ...access, key, isKnown, hasCookie, token };
   }
 
   /**
@@ -176,15 +174,6 @@ export class Principals {
   #registryOf(login: number, request: HttpRequest): Registry {
     return this.#node.registryOf!({ login, ...originOf(request) });
   }
-}
-
-function principalAt(
-  request: HttpRequest,
-  login: number,
-  access: LoginAccess,
-  more: Pick<Principal, 'key' | 'isKnown' | 'hasCookie'>,
-): Principal {
-  return { login, ...originOf(request), ...access, ...more };
 }
 
 function originOf(request: HttpRequest): Pick<PageUser, 'host' | 'certificateNames'> {

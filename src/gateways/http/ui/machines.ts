@@ -7,11 +7,10 @@ import type { MachineItem, MachineItemsView, SettledView } from '../page/machine
 import { HttpError } from '../reply.ts';
 import { LOCAL } from './point-in-time.ts';
 import { limitIn } from './parameters.ts';
+import { TIMEOUT } from './key.ts';
 
 /** Longer values are truncated to this many characters. */
 const MAX_CHARS = 2_000;
-/** How long a change may wait for the cluster. */
-const TIMEOUT = '5s';
 
 export async function machineView(
   registry: PageRegistry,

@@ -13,111 +13,83 @@ import { pointInTimeIn } from './point-in-time.ts';
 import { numberIn } from './parameters.ts';
 import { sessionsView } from './sessions.ts';
 import { timelineView } from './timeline.ts';
+import type { PageRegistry } from '../http-node.ts';
 
-export const UI_ROUTES: readonly (readonly [string, Route])[] = [
-  [
-    'GET /ui/cluster',
-    view(
-      ({ cluster }, { request, principal }) => cluster.view(request.socket, principal),
-      'cluster',
-    ),
-  ],
-  [
-    'GET /ui/pulse',
-    view(({ pulse }, { query }) => pulse.view(numberIn(query, 'after') ?? 0), 'cluster'),
-  ],
-  ['GET /ui/timeline', view((data, { principal }) => timelineView(data.registryOf(principal)))],
-  [
-    'GET /ui/changes',
-    view((data, { query, principal }) =>
-      changesView(data.registryOf(principal), query, principal.reads),
-    ),
-  ],
-  [
-    'GET /ui/locks',
-    view((data, { query, principal }) =>
-      data.ask(principal, query, (registry, at) => locksView(registry, at, query, principal)),
-    ),
-  ],
-  [
-    'GET /ui/sessions',
-    view((data, { query, principal }) =>
-      data.ask(principal, query, (registry, at) => sessionsView(registry, at, query)),
-    ),
-  ],
-  [
-    'GET /ui/keys',
-    view(async (data, { query, principal }) => {
-      const registry = data.registryOf(principal);
-      return keysView(registry, await pointInTimeIn(query, registry), query, principal.reads);
-    }),
-  ],
-  [
-    'GET /ui/key',
-    view(async (data, { query, principal }) => {
-      const registry = data.registryOf(principal);
-      return keyResponse(registry, await pointInTimeIn(query, registry), query, principal);
-    }),
-  ],
-  [
-    'GET /ui/machine',
-    view((data, { query, principal }) => machineView(data.registryOf(principal), query)),
-  ],
-  ['GET /ui/queue', view((data, call) => queueView(data.registryOf(call.principal), call.query))],
-  [
-    'PUT /ui/dead-letter',
-    change(async (data, call) => settle(data.registryOf(call.principal), await call.body.json())),
-  ],
-  [
-    'PUT /ui/broken-lock',
-    change(async (data, call) =>
-      breakLock(data.registryOf(call.principal), await call.body.json()),
-    ),
-  ],
-  [
-    'PUT /ui/key',
-    change(async (data, call) => putKey(data.registryOf(call.principal), await call.body.json())),
-  ],
-  [
-    'DELETE /ui/key',
-    change((data, { query, principal }) => deleteKey(data.registryOf(principal), query)),
-  ],
-];
+export const UI_ROUTES: Readonly<Record<string, Route>> = {
+  'GET /ui/cluster': view(
+    ({ live, request, principal }) => live.cluster.view(request.socket, principal),
+    'cluster',
+  ),
+  'GET /ui/pulse': view(
+    ({ live, query }) => live.pulse.view(numberIn(query, 'after') ?? 0),
+    'cluster',
+  ),
+  'GET /ui/timeline': view(({ registry }) => timelineView(registry)),
+  'GET /ui/changes': view(({ registry, query, principal }) =>
+    changesView(registry, query, principal.reads),
+  ),
+  'GET /ui/locks': view(({ live, query, principal }) =>
+    live.ask(principal, query, (registry, at) => locksView(registry, at, query, principal)),
+  ),
+  'GET /ui/sessions': view(({ live, query, principal }) =>
+    live.ask(principal, query, (registry, at) => sessionsView(registry, at, query)),
+  ),
+  'GET /ui/keys': view(async ({ registry, query, principal }) =>
+    keysView(registry, await pointInTimeIn(query, registry), query, principal.reads),
+  ),
+  'GET /ui/key': view(async ({ registry, query, principal }) =>
+    keyResponse(registry, await pointInTimeIn(query, registry), query, principal),
+  ),
+  'GET /ui/machine': view(({ registry, query }) => machineView(registry, query)),
+  'GET /ui/queue': view(({ registry, query }) => queueView(registry, query)),
+  'PUT /ui/dead-letter': change(async ({ registry, body }) => settle(registry, await body.json())),
+  'PUT /ui/broken-lock': change(async ({ registry, body }) =>
+    breakLock(registry, await body.json()),
+  ),
+  'PUT /ui/key': change(async ({ registry, body }) => putKey(registry, await body.json())),
+  'DELETE /ui/key': change(({ registry, query }) => deleteKey(registry, query)),
+};
 
-type PrincipalCall = Call & { readonly principal: Principal };
-type Handler = (data: LiveData, call: PrincipalCall) => unknown;
+interface PageCall extends Call {
+  readonly live: LiveData;
+  readonly principal: Principal;
+  /** It has the principal's permissions. Reading it throws on a node without a registry. */
+  readonly registry: PageRegistry;
+}
+
+type Handler = (call: PageCall) => unknown;
 
 function view(handler: Handler, right: Right = 'view'): Route {
   return {
     right,
-    handle: (call) => {
-      const live = liveIn(call);
-      const principal = call.principal!;
-      // One principal must not get the cached response of another.
-      const key = `${principal.key} ${call.request.url}`;
-      return live.replies.get(key, () => reply(handler, live, { ...call, principal }));
-    },
+    // One principal must not get the cached response of another.
+    handle: (call) =>
+      liveIn(call).replies.get(`${call.principal!.key} ${call.request.url}`, () =>
+        reply(handler, call),
+      ),
   };
 }
 
 function change(handler: Handler): Route {
   return {
     right: 'change',
-    handle: async (call) => {
-      const live = liveIn(call);
-      try {
-        return await reply(handler, live, { ...call, principal: call.principal! });
-      } finally {
-        // Clear the cache even after a failure: the key may have changed, or the write may still
-        // apply.
-        live.replies.clear();
-      }
-    },
+    // Clear the cache even after a failure: the key may have changed, or the write may still apply.
+    handle: (call) => reply(handler, call).finally(() => call.live?.replies.clear()),
   };
 }
 
-async function reply(handler: Handler, live: LiveData, call: PrincipalCall): Promise<Reply> {
-  return json(await handler(live, call));
+async function reply(handler: Handler, call: Call): Promise<Reply> {
+  const live = liveIn(call);
+  const principal = call.principal!;
+  const result = await handler({
+    ...call,
+    live,
+    principal,
+    get registry() {
+      return live.registryOf(principal);
+    },
+  });
+  return json(result);
 }
 
 /** @throws HttpError while the node starts */

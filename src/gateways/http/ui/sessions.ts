@@ -1,6 +1,6 @@
 import type { Registry, SessionDetails } from '../../../client/index.ts';
 import type { SessionsView, SessionView } from '../page/data.ts';
-import { KnownSessions, mentions, namesOf } from './known-sessions.ts';
+import { KnownSessions, mentions } from './known-sessions.ts';
 import { dateIn, readAt, type PointInTime } from './point-in-time.ts';
 import { limitIn, numberIn } from './parameters.ts';
 
@@ -38,12 +38,7 @@ export async function sessionsView(
 }
 
 function viewOf(session: SessionDetails, pointInTime: PointInTime): SessionView {
-  const { id, label, ttlMs, keys } = session;
+  const { id, label, ttlMs, keys, client } = session;
   const openedAt = dateIn(pointInTime, session.sinceClusterTime);
-  return { id, label, openedAt, ttlMs, keys, ...clientOf(session) };
-}
-
-function clientOf(session: SessionDetails): Pick<SessionView, 'client'> {
-  const { client } = namesOf(session);
-  return client === undefined ? {} : { client };
+  return { id, label, openedAt, ttlMs, keys, ...(client && { client }) };
 }
