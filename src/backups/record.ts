@@ -2,7 +2,7 @@
  * The file `owner-EPOCH.json`. Whoever creates it has claimed the epoch, and its cluster's leader
  * rewrites it as a heartbeat. Records of release 0.6.0 have only the fields up to `beat`.
  */
-import { oneLine } from '../base/index.ts';
+import { oneLine, unlessThrows } from '../base/index.ts';
 
 /** What a claim is for. `revert` is that of the command `snapshot revert`. */
 export type Start = 'begin' | 'resume' | 'revert';
@@ -80,12 +80,7 @@ export function recordText(record: OwnerRecord): string {
 
 /** A damaged record counts as that of an unknown process. */
 export function recordIn(epoch: number, json: string): OwnerRecord {
-  let found: Record<string, unknown> = {};
-  try {
-    found = Object(JSON.parse(json));
-  } catch {
-    // See above.
-  }
+  const found: Record<string, unknown> = Object(unlessThrows(() => JSON.parse(json)));
   const text = (name: string): string => textIn(found[name]);
   const number = (name: string): number => (typeof found[name] === 'number' ? found[name] : 0);
   const list = (name: string): string[] => [found[name]].flat().flatMap((one) => textIn(one) || []);

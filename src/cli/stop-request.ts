@@ -1,4 +1,5 @@
 /** The signals, and the end of the parent process, that ask `serve` to stop. */
+import { once } from 'node:events';
 import { SAME_REQUEST_MS, STOP_SIGNALS } from '../system/index.ts';
 import { ignoresHangUp } from './nohup.ts';
 
@@ -34,9 +35,7 @@ export function listenForStop(): StopRequest {
   process.on('SIGHUP', hangUp);
   if (process.connected) process.once('disconnect', disconnected);
   return {
-    asked: new Promise((resolve) => {
-      abort.signal.addEventListener('abort', () => resolve(String(abort.signal.reason)));
-    }),
+    asked: once(abort.signal, 'abort').then(() => String(abort.signal.reason)),
     signal: abort.signal,
     askedAgain: () => {
       for (const signal of STOP_SIGNALS) process.on(signal, repeated);

@@ -59,8 +59,6 @@ export interface Found {
   readonly folder?: DirectoryView;
 }
 
-export type Decision = StorePlan | { readonly type: 'reject'; readonly error: HoldfastError };
-
 /** Returns the cause and the remedy, if it rejects the start. */
 type Rule = (start: Start, found: Found) => string | undefined;
 
@@ -177,21 +175,14 @@ const RULES: readonly Rule[] = [
   storeOfFolder,
 ];
 
-export function decideStart(start: Start, found: Found): Decision {
+/** @throws HoldfastError `configuration-mismatch` if the start is rejected */
+export function admit(start: Start, found: Found): StorePlan {
   for (const rule of RULES) {
     const text = rule(start, found);
-    if (text === undefined) continue;
-    return { type: 'reject', error: new HoldfastError('configuration-mismatch', text) };
+    if (text !== undefined) throw new HoldfastError('configuration-mismatch', text);
   }
   const { store, startedAt = 0 } = start;
   if (typeof store === 'object') return { type: store.isEmpty ? 'begin' : 'open' };
   if (store === 'memory') return { type: 'begin' };
   return found.folder === undefined ? { type: 'open' } : planNamed(found.folder, store, startedAt);
-}
-
-/** @throws HoldfastError `configuration-mismatch` if the start is rejected */
-export function admit(start: Start, found: Found): StorePlan {
-  const decision = decideStart(start, found);
-  if (decision.type === 'reject') throw decision.error;
-  return decision;
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ancestorsOfRestored, formatLineage, withBackup } from '../../src/base/index.ts';
 import type { DirectoryView } from '../../src/stores/directory-view.ts';
-import { decideStart, type Found, type Start } from '../../src/stores/start-rule.ts';
+import { admit, type Found, type Start } from '../../src/stores/start-rule.ts';
 
 const FILES = { kind: 'file', path: '/data/holdfast-log' } as const;
 const SQLITE = { kind: 'sqlite', path: '/data/shop.db', isEmpty: true } as const;
@@ -116,9 +116,8 @@ const TABLE: Record<string, [Start, Found, string | RegExp]> = {
 
 for (const [name, [start, found, expected]] of Object.entries(TABLE)) {
   test(`[START-1] ${name}`, () => {
-    const decision = decideStart(start, found);
-    if (typeof expected === 'string') return assert.equal(decision.type, expected);
-    assert.ok(decision.type === 'reject', decision.type);
-    assert.match(decision.error.message, expected);
+    const decide = () => admit(start, found);
+    if (typeof expected === 'string') assert.equal(decide().type, expected);
+    else assert.throws(decide, { code: 'configuration-mismatch', message: expected });
   });
 }

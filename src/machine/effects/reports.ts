@@ -46,7 +46,7 @@ export class Reports<Report> {
     let retries = 0;
     while (waiting.size > 0) {
       await new Promise<void>((resolve) => this.#timers.defer(resolve));
-      const batch = this.#nextBatch();
+      const batch = waiting.entries().take(this.#batchSize).toArray();
       try {
         await this.#propose(batch.map(([, report]) => report));
         for (const [id, report] of batch) if (waiting.get(id) === report) waiting.delete(id);
@@ -56,19 +56,10 @@ export class Reports<Report> {
         if (error instanceof HoldfastError && error.code === 'no-such-machine') waiting.clear();
         // Giving up is safe: the effects stay pending, and a later leader delivers them again.
         if (this.#isClosed) break;
-        await this.#pause(backoffMs(RETRY_BACKOFF, retries++));
+        const pauseMs = backoffMs(RETRY_BACKOFF, retries++);
+        await new Promise<void>((resolve) => this.#timers.setTimer(pauseMs, resolve));
       }
     }
     this.#sending = undefined;
-  }
-
-  #nextBatch(): readonly (readonly [string, Report])[] {
-    const batch: [string, Report][] = [];
-    for (const entry of this.#waiting) if (batch.push(entry) === this.#batchSize) break;
-    return batch;
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.#timers.setTimer(ms, resolve));
   }
 }
