@@ -7,7 +7,8 @@ import { catalogOf, type Catalog } from './catalog.ts';
 import type { BackupStorage } from './storage.ts';
 
 /** A call gets three times as long as the last one, or the last of its kind, within bounds. */
-const [MIN_CALL_MS, MAX_CALL_MS] = [3_000, 20_000];
+const MIN_CALL_MS = 3_000;
+const MAX_CALL_MS = 20_000;
 /** A call is a chain of up to 15 system calls or round trips, each in another iteration. */
 const CALL_ITERATIONS = 32;
 /** A backup's transfer is given up after this long without progress. */
@@ -90,7 +91,8 @@ export class TimedStorage {
 
   /** Rejects unless a file that was written is listed under its name, and has the same bytes. */
   async checkRoundTrip(signal: AbortSignal): Promise<void> {
-    const [name, bytes] = ['probe.bin', Buffer.from([0, 10, 13, 128, 255])];
+    const name = 'probe.bin';
+    const bytes = Buffer.from([0, 10, 13, 128, 255]);
     const read: Uint8Array[] = [];
     await this.write(name, Readable.from([bytes]), signal);
     await this.read(name, (chunk) => read.push(Buffer.from(chunk)), signal);

@@ -251,7 +251,9 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
   #contextOf(call: ApplyContext | MachineCall): CommandContext<E, C, V> {
     const { index, term, time, version = FIRST_VERSION } = call;
     const { emit, after, at, schedule, unschedule, cancel } = this.#timers;
-    const [effect, keys, random] = [this.#effect, this.#keys, this.#random];
+    const effect = this.#effect;
+    const keys = this.#keys;
+    const random = this.#random;
     // Without the registry there is no date, and the caller is always a program that embeds a node.
     const [date, caller] = 'caller' in call ? [call.date, call.caller] : [Number.NaN, OWN_PROGRAM];
     // oxfmt-ignore

@@ -57,7 +57,8 @@ export function relationOf(own: OwnIdentity, other: OfferResponse, isListed: boo
  * later start yields, unless both have other voters, which then decide.
  */
 function yieldsTo(own: OwnIdentity, startId: string, node: NodePosition | undefined): boolean {
-  const [ownRank, otherRank] = [rankOf(own.node), rankOf(node)];
+  const ownRank = rankOf(own.node);
+  const otherRank = rankOf(node);
   if (ownRank !== otherRank) return ownRank < otherRank;
   return ownRank < 2 && own.startId > startId;
 }

@@ -117,7 +117,8 @@ export class MachineClock {
     let [uptimeMs, wallMs] = [-Infinity, -Infinity];
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       const beforeMs = monotonic();
-      const [uptimeNowMs, wallNowMs] = [uptime(), wall()];
+      const uptimeNowMs = uptime();
+      const wallNowMs = wall();
       const afterMs = monotonic();
       uptimeMs = Math.max(uptimeMs, uptimeNowMs - afterMs);
       wallMs = Math.max(wallMs, wallNowMs - afterMs);

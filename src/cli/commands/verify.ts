@@ -183,7 +183,8 @@ function doubtAbout({ members }: Verification): string | undefined {
   const right = members.filter(({ state }) => state === 'equal');
   if (right.length === 0) return 'no majority agrees, so it is unknown which replica is right';
   if (right.some(({ unserved }) => unserved === undefined)) return undefined;
-  const [ids, name] = [right.map(({ id }) => id).join(', '), right[0]!.unserved![0]];
+  const ids = right.map(({ id }) => id).join(', ');
+  const name = right[0]!.unserved![0];
   return `state machine ${name} on ${ids} did not reproduce the results that a leader sent clients`;
 }
 

@@ -47,7 +47,8 @@ export function checkConfig(sources: readonly Settings[]): Omit<Config, 'notices
   const given: Settings = new Map(sources.toReversed().flatMap((source) => [...source]));
   const strength = (name: string): number => sources.findIndex((source) => source.has(name));
   for (const [one, other, rule] of EXCLUSIVE) {
-    const [first, second] = [given.get(one), given.get(other)];
+    const first = given.get(one);
+    const second = given.get(other);
     if (first === undefined || second === undefined || isOff(first) || isOff(second)) continue;
     if (strength(one) === strength(other)) {
       const names = first.source === 'file' ? ` (${one} and ${other})` : '';

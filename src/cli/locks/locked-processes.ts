@@ -169,7 +169,8 @@ export function statOf(name: string): Stat | undefined {
   const [state, parent, group, session, , foreground] = fields;
   if (text === '' || session === undefined) return undefined;
   const isForeground = group === foreground;
-  const [isZombie, startedAt] = [state === 'Z', fields[START_TIME_FIELD]];
+  const isZombie = state === 'Z';
+  const startedAt = fields[START_TIME_FIELD];
   return { isZombie, parent: Number(parent), group, session, startedAt, isForeground };
 }
 

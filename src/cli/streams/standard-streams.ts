@@ -34,7 +34,8 @@ const NUMBERS = { stdin: 0, stdout: 1 } as const;
 export function isStandard(stream: keyof typeof NUMBERS, file: string): boolean {
   if (file === '-') return true;
   try {
-    const [one, other] = [fstatSync(NUMBERS[stream]), statSync(file)];
+    const one = fstatSync(NUMBERS[stream]);
+    const other = statSync(file);
     return one.ino !== 0 && one.ino === other.ino && one.dev === other.dev;
   } catch {
     return false;

@@ -52,7 +52,8 @@ export function listenAtOwnAddress(
   nodes: () => Promise<readonly string[]>,
   log: NodeLogger['write'],
 ): void {
-  const [listen, advertised] = [parseAddress(own.listen), parseAddress(own.advertise).host];
+  const listen = parseAddress(own.listen);
+  const advertised = parseAddress(own.advertise).host;
   const isName = isIP(listen.host) === 0 && !isLocalhost(listen.host);
   const isHidden = isName && [...port.hosts].every(isLoopback);
   if (!isHidden && listen.host !== '0.0.0.0') return;

@@ -42,7 +42,8 @@ export function shareLeadership(
     cancelRenewal = clock.timers.setDeadline(intervalMs, renew);
   };
   node.leading.onChange((term, leftMs) => {
-    const [now, before] = [clock.sharedNow(), leaseEnd];
+    const now = clock.sharedNow();
+    const before = leaseEnd;
     leaseEnd = Math.min(NEVER, now + Math.floor(Math.max(0, leftMs)));
     Atomics.store(memory, LEASE, BigInt(leaseEnd));
     if (term === led) {

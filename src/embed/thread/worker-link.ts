@@ -47,7 +47,9 @@ export class WorkerLink {
     this.#log = log;
     this.leading = new Leaderships('the node in a Worker');
     this.leadership = new LeadershipReader(environment);
-    const [calls, reads, responses] = [openPorts(), openPorts(), sharedNumber()];
+    const calls = openPorts();
+    const reads = openPorts();
+    const responses = sharedNumber();
     this.calls = new PortCalls(calls.port1, { report, print, ...this.#programCalls() });
     this.#reads = new BlockingCalls(reads.port1, responses);
     let cause: unknown;

@@ -25,7 +25,9 @@ function readAgo(text: string, now: number): number | undefined {
 function readClock(text: string, now: number): number | undefined {
   const match = /^(\d{1,2})[:.h](\d{2})(?:[:.](\d{2}))?(?:\.\d+)?$/.exec(text);
   if (match === null) return undefined;
-  const [hours, minutes, seconds] = [Number(match[1]), Number(match[2]), Number(match[3] ?? 0)];
+  const hours = Number(match[1]);
+  const minutes = Number(match[2]);
+  const seconds = Number(match[3] ?? 0);
   if (hours > 23 || minutes > 59 || seconds > 59) return undefined;
   const date = new Date(now);
   date.setHours(hours, minutes, seconds, 0);

@@ -67,8 +67,10 @@ export async function queueView(
   { jobs }: PageRegistry,
   query: URLSearchParams,
 ): Promise<MachineItemsView> {
-  const [queue, after] = [query.get('queue') ?? '', query.get('after') ?? undefined];
-  const [state, limit] = [(query.get('part') ?? 'dead') as FoundJob['state'], limitIn(query)];
+  const queue = query.get('queue') ?? '';
+  const after = query.get('after') ?? undefined;
+  const state = (query.get('part') ?? 'dead') as FoundJob['state'];
+  const limit = limitIn(query);
   const found = [...(await jobs.list({ ...LOCAL, queue, state, after, limit: limit + 1 }))];
   const more = found.splice(limit).length > 0 && { next: found.at(-1)!.cursor };
   return viewOf({ items: found, ...more }, (job) => {
