@@ -134,11 +134,6 @@ export function errorJson(thrown: unknown, exitCode: number, command?: string): 
   return errorCodeJson(code === '' ? 'failed' : code, message, exitCode);
 }
 
-/** Formats an error of the command-line parser as JSON. */
-export function usageJson(message: string): string {
-  return errorCodeJson(USAGE, message, EXIT.usage);
-}
-
 /** Formats an error code and a message as the JSON line for stderr. */
 export function errorCodeJson(code: string, message: string, exitCode: number): string {
   return printableJson(JSON.stringify({ error: { code, message, exitCode } }));

@@ -3,7 +3,7 @@ import { CommanderError, type Command } from 'commander';
 import { printable } from '../base/index.ts';
 import { watchOutput } from './streams/broken-output.ts';
 import { checkDashValue, separateCommand, separateOptions, withoutValue } from './command-words.ts';
-import { EXIT, errorJson, errorLine, exitCodeOf, usageJson } from './exit.ts';
+import { EXIT, errorJson, errorLine, exitCodeOf, usageError } from './exit.ts';
 import { resolvePaths } from './paths.ts';
 
 export interface RunOptions {
@@ -76,7 +76,8 @@ function takeOverErrors(program: Command, command = program, parents = ''): void
     outputError: (text, write) => {
       const line = oneLine(text, name);
       const shown = printable(line);
-      write(printsJson(program) ? `${usageJson(line)}\n` : `${program.name()}: ${shown}\n`);
+      const json = errorJson(usageError(line), EXIT.usage);
+      write(printsJson(program) ? `${json}\n` : `${program.name()}: ${shown}\n`);
     },
   });
   for (const child of command.commands) takeOverErrors(program, child, `${name} `);

@@ -1,20 +1,8 @@
 /** Connects the etcd gateway to a node, which serves it on its own port. */
 import { connectionOf } from '../../connections/index.ts';
-import type { EtcdApiServer, EtcdNode } from '../../gateways/etcd/index.ts';
-import type { Metric } from '../../metrics/index.ts';
+import type { EtcdNode } from '../../gateways/etcd/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import { clientOn, GatewayBackpressure, type RunningServer } from '../../server/index.ts';
-
-/**
- * Adds etcd's metrics for the route `/metrics`. `node.metrics()` omits them, since a program that
- * embeds the node may have its own metrics with such names as `process_cpu_seconds_total`.
- */
-export function withEtcdNames(
-  own: readonly Metric[],
-  server: EtcdApiServer | undefined,
-): readonly Metric[] {
-  return server === undefined ? own : [...own, ...server.metrics(own)];
-}
 
 function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {
   const { role, removed, leader, catchingUp } = status;

@@ -16,7 +16,7 @@ import { Leaderships } from '../leaderships.ts';
 import type { NodeSetup } from '../setup/setup.ts';
 import { backupMetrics } from './backup-metrics.ts';
 import { diagnosticsOf } from './diagnostics.ts';
-import { etcdView, withEtcdNames } from './etcd-gateway.ts';
+import { etcdView } from './etcd-gateway.ts';
 import { openHttpListener, type HttpListener } from './http-listener.ts';
 import { registryView } from './http-view.ts';
 import { PageRegistries } from './page-registries.ts';
@@ -116,7 +116,12 @@ export async function serveRegistry(
   const node = controlsOf(server, listeners, leading);
   const dialing = dialingOf(setup, server, listeners);
   const view = Object.assign(registryView(server, new PageRegistries(server, dialing)), {
-    metrics: () => withEtcdNames([...node.metrics(), ...(ofReplica?.() ?? [])], etcd),
+    // Only the route `/metrics` has etcd's names. A program that embeds the node may have its own
+    // metrics with such names as `process_cpu_seconds_total`.
+    metrics() {
+      const own = [...node.metrics(), ...(ofReplica?.() ?? [])];
+      return [...own, ...(etcd?.metrics(own) ?? [])];
+    },
   });
   const stopAtOnce = async (): Promise<void> => {
     await etcd?.stopping();

@@ -11,6 +11,7 @@ import { makeDirectory, namesIn } from '../../../log-store/directory.ts';
 import { holderFolder } from '../../../log-store/lock/holder-file.ts';
 import { dateNow } from '../../../system/index.ts';
 import { withShortPath, connectError } from '../../../wire/index.ts';
+import { unlessThrows } from '../../../base/index.ts';
 
 /** `process-START-STORE-RANDOM`: the date of its start, and the store that it names. */
 const NAME = /^process-(\d+)-([a-z]+)-[\da-f]+$/;
@@ -52,18 +53,13 @@ export class RunningProcesses {
   async #namesOtherStore(name: string): Promise<boolean> {
     const [, startedAt, store] = NAME.exec(name) ?? [];
     if (startedAt === undefined) return false;
-    const error = (await connectError(join(this.#folder, name)))?.code;
+    const file = join(this.#folder, name);
+    const error = (await connectError(file))?.code;
     // A newer process may be just about to listen.
-    if (error === 'ECONNREFUSED' && Number(startedAt) < this.#startedAt) this.#remove(name);
+    const isStale = error === 'ECONNREFUSED' && Number(startedAt) < this.#startedAt;
+    // A name that is left costs a later process a failed connection.
+    if (isStale) unlessThrows(() => rmSync(file, { force: true }));
     // The backlog of a paused process fills up.
     return (error === undefined || error === 'EAGAIN') && store !== this.#store;
-  }
-
-  #remove(name: string): void {
-    try {
-      rmSync(join(this.#folder, name), { force: true });
-    } catch {
-      // A name that is left costs a later process a failed connection.
-    }
   }
 }
