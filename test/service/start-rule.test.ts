@@ -116,8 +116,7 @@ const TABLE: Record<string, [Start, Found, string | RegExp]> = {
 
 for (const [name, [start, found, expected]] of Object.entries(TABLE)) {
   test(`[START-1] ${name}`, () => {
-    const decide = () => admit(start, found);
-    if (typeof expected === 'string') assert.equal(decide().type, expected);
-    else assert.throws(decide, { code: 'configuration-mismatch', message: expected });
+    if (typeof expected === 'string') return assert.equal(admit(start, found).type, expected);
+    assert.throws(() => admit(start, found), { code: 'configuration-mismatch', message: expected });
   });
 }
