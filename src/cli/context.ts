@@ -15,6 +15,7 @@ import {
   withFileNames,
   type TlsFlags,
 } from './logins/tls-files.ts';
+import { examples } from './help.ts';
 
 export { durationOption, limitOption, numberOption, ttlOption } from './option-values.ts';
 
@@ -189,13 +190,22 @@ export class HoldfastCommand extends Command {
     return new HoldfastCommand(name);
   }
 
+  /** Adds text to the help, after the options. */
+  notes(text: string): this {
+    return this.addHelpText('after', text);
+  }
+
+  examples(...lines: readonly string[]): this {
+    return this.notes(examples(...lines));
+  }
+
   /** The action of a command that has nothing to check before `withClient`. */
-  clientAction<Args extends unknown[]>(
-    body: (context: ClientContext, ...args: Args) => Promise<void>,
+  clientAction(
+    body: (context: ClientContext, ...args: never[]) => Promise<void>,
     setup?: ClientSetup,
   ): this {
     return this.action((...args) =>
-      withClient(this, (context) => body(context, ...(args as Args)), setup),
+      withClient(this, (context) => body(context, ...(args as never[])), setup),
     );
   }
 }

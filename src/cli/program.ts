@@ -97,10 +97,7 @@ export function createProgram(): Command {
     )
     .version(packageVersion())
     .hook('preAction', checkVariables)
-    .configureHelp({ showGlobalOptions: true })
-    .addHelpText(
-      'after',
-      `
+    .configureHelp({ showGlobalOptions: true }).notes(`
 Exit codes: 0 done; 1 rejected (locked, not found, no quorum); 2 bad usage;
 3 the outcome is unknown; 4 a member is missing (status --all).
 With -w json an error is JSON too, as the last line on stderr: {"error":{"code":...}}.
@@ -108,8 +105,7 @@ With -w json an error is JSON too, as the last line on stderr: {"error":{"code":
 Examples:
   holdfast dev                               a three-node cluster on this machine
   holdfast put greeting hello
-  holdfast lock jobs/nightly -- ./backup.sh  run a command under a lock`,
-    );
+  holdfast lock jobs/nightly -- ./backup.sh  run a command under a lock`);
   for (const [heading, adders] of Object.entries(GROUPS)) {
     program.commandsGroup(heading);
     for (const add of adders) add(program);

@@ -3,7 +3,6 @@ import type { Identity, Registry, SessionDetails } from '../../client/index.ts';
 import { nodeStatuses } from '../status/cluster-status.ts';
 import type { ClientContext, HoldfastCommand } from '../context.ts';
 import { rejected } from '../exit.ts';
-import { examples } from '../help.ts';
 import { printJson, printLine, printResult, printText, table } from '../output.ts';
 import { agrees } from '../logins/passwords.ts';
 import { ANONYMOUS_LABEL, rightRows } from '../logins/right-text.ts';
@@ -94,14 +93,11 @@ function addEnable(parent: HoldfastCommand): void {
     .description('require clients to log in; you must be logged in as an admin')
     .option('--yes', 'do not ask for confirmation before ending the sessions of anonymous clients')
     .option('--guest-role <role...>', 'roles that anonymous clients keep')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Clients that have not logged in get an error on their next call, which explains how to log in. Their
 sessions end within their TTL. Have them log in first, which works with authentication disabled.
-Several nodes need certificates first (--tls-ca), since any process could join them otherwise.
-${examples('holdfast auth enable --user ops', 'holdfast auth enable --guest-role reader')}`,
-    )
+Several nodes need certificates first (--tls-ca), since any process could join them otherwise.`)
+    .examples('holdfast auth enable --user ops', 'holdfast auth enable --guest-role reader')
     .clientAction(enable);
 }
 
@@ -109,7 +105,7 @@ function addStatus(parent: HoldfastCommand): void {
   parent
     .command('status')
     .description('show whether clients have to log in')
-    .addHelpText('after', examples('holdfast auth status'))
+    .examples('holdfast auth status')
     .clientAction(async (context) => {
       const { isOpen, guestRoles } = await context.client.registry.access.status();
       const warning = (await nodeWarning(context)) ?? null;
@@ -137,7 +133,7 @@ function addWhoami(program: HoldfastCommand): void {
   program
     .command('whoami')
     .description('show the user that you are logged in as, and your permissions')
-    .addHelpText('after', examples('holdfast whoami --user ada'))
+    .examples('holdfast whoami --user ada')
     .clientAction(async ({ client, format }) => {
       const identity = await client.registry.access.whoami();
       if (format === 'json') return printJson(identity);
@@ -158,7 +154,7 @@ function addDisable(parent: HoldfastCommand): void {
   parent
     .command('disable')
     .description('give every client all permissions again, even without logging in')
-    .addHelpText('after', examples('holdfast auth disable'))
+    .examples('holdfast auth disable')
     .clientAction(async ({ client, format }) => {
       await client.registry.access.disableAuth();
       printResult(format, { isOpen: true }, 'OK');

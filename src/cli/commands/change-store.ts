@@ -4,8 +4,7 @@ import type { Command } from 'commander';
 import { HoldfastError } from '../../base/index.ts';
 import { viewDirectory } from '../../stores/directory-view.ts';
 import { builtInStore, checkTarget } from '../../stores/store-plan.ts';
-import { globalFormat } from '../context.ts';
-import { examples } from '../help.ts';
+import { globalFormat, type HoldfastCommand } from '../context.ts';
 import { printResult } from '../output.ts';
 import { startProgress } from '../streams/progress.ts';
 import { durableKind, loadDriver, type DurableKind } from '../store-choice.ts';
@@ -15,20 +14,17 @@ interface ChangeStoreFlags {
   readonly to: string;
 }
 
-export function addChangeStoreCommand(program: Command): void {
+export function addChangeStoreCommand(program: HoldfastCommand): void {
   program
     .command('change-store')
     .description("move a stopped node's data to another kind of store")
     .requiredOption('--data <directory>', "the stopped node's data directory")
     .requiredOption('--to <kind>', 'the new kind: sqlite, level or file')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 The node stays the same member of its cluster. Afterwards start it with --store and the new kind, or
 without --store. The old store is removed once the new one has been compared with it. If the command
-is interrupted, repeat it: no node starts on a part of the data.
-${examples('holdfast change-store --data data/a --to file')}`,
-    )
+is interrupted, repeat it: no node starts on a part of the data.`)
+    .examples('holdfast change-store --data data/a --to file')
     .configureHelp({ showGlobalOptions: false })
     .action(async (flags: ChangeStoreFlags, command: Command) => {
       const format = globalFormat(command);

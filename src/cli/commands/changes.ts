@@ -7,9 +7,8 @@ import type {
   RegistryChange,
   RevisionChanges,
 } from '../../client/index.ts';
-import { numberOption, withClient } from '../context.ts';
+import { numberOption, withClient, type HoldfastCommand } from '../context.ts';
 import { usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { dateText, findPointInTime } from '../point-in-time.ts';
 import { recordJson, valueAsText, type Row } from '../output.ts';
 import { printList, type ListLayout } from '../streams/print-list.ts';
@@ -131,7 +130,7 @@ async function* follow(
   }
 }
 
-export function addChangesCommand(program: Command): void {
+export function addChangesCommand(program: HoldfastCommand): void {
   program
     .command('changes [prefix]')
     .description('print past changes to keys and locks, newest first, with time and client')
@@ -141,18 +140,15 @@ export function addChangesCommand(program: Command): void {
     )
     .option('--limit <count>', 'print at most this many revisions', String(DEFAULT_LIMIT))
     .option('--follow', 'print oldest first, then keep printing new changes; Ctrl-C stops')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 A line has the revision, the time, the change, the key or the name of the lock, the session, its
 client, the node that received the command, and the value, token or reason. For a lock, the change
 is locked, unlocked, waits, left (the queue) or delayed (the session expired, but the lock stays
-unavailable for its delay). "--at 03:12" includes the whole minute.
-${examples(
-  'holdfast changes jobs/',
-  'holdfast changes --at 03:12 -w table',
-  'holdfast changes config/ --follow',
-)}`,
+unavailable for its delay). "--at 03:12" includes the whole minute.`)
+    .examples(
+      'holdfast changes jobs/',
+      'holdfast changes --at 03:12 -w table',
+      'holdfast changes config/ --follow',
     )
     .action(async (prefix: string | undefined, flags: Flags, command: Command) => {
       const limit = numberOption('--limit', flags.limit);

@@ -2,7 +2,6 @@
 import type { Command } from 'commander';
 import { withClient, type HoldfastCommand } from '../context.ts';
 import { usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { listReplicas } from '../status/replica-list.ts';
 import { addMemberToken } from './member-token.ts';
 import { printResult, printRows } from '../output.ts';
@@ -15,7 +14,7 @@ function addMembers(program: HoldfastCommand): void {
   member
     .command('list')
     .description('list voters and learners with their addresses, or replicas with their roles')
-    .addHelpText('after', examples('holdfast member list -w table'))
+    .examples('holdfast member list -w table')
     .clientAction(async ({ client, target, format }) => {
       const members = await client.members();
       if (await listReplicas(target, members, format)) return;
@@ -34,12 +33,9 @@ function addMembers(program: HoldfastCommand): void {
     .command('add <id=host:port>')
     .description('add a node; it becomes a voter automatically once it has caught up')
     .option('--learner', 'keep the node a learner until `member promote`')
-    .addHelpText(
-      'after',
-      examples(
-        'holdfast serve --id d --listen 127.0.0.1:7403 --data data/d --join   # elsewhere',
-        'holdfast member add d=127.0.0.1:7403',
-      ),
+    .examples(
+      'holdfast serve --id d --listen 127.0.0.1:7403 --data data/d --join   # elsewhere',
+      'holdfast member add d=127.0.0.1:7403',
     )
     .action(async (spec: string, flags: { learner?: boolean }, command: Command) => {
       const [id, address] = splitMember(spec);
@@ -60,7 +56,7 @@ function addMembers(program: HoldfastCommand): void {
     member
       .command(`${name} <id>`)
       .description(description)
-      .addHelpText('after', examples(`holdfast member ${name} d`))
+      .examples(`holdfast member ${name} d`)
       .clientAction(async ({ client, format }, id: string) => {
         await client[method](id);
         printResult(format, { id, change: `${name}d` }, 'OK');
@@ -80,7 +76,7 @@ function addTransfer(program: HoldfastCommand): void {
   program
     .command('transfer [node]')
     .description('transfer leadership to the given node, or by default to the best follower')
-    .addHelpText('after', examples('holdfast transfer b', 'holdfast transfer'))
+    .examples('holdfast transfer b', 'holdfast transfer')
     .clientAction(async ({ client, format }, node: string | undefined) => {
       await client.transfer(node);
       printResult(format, { id: node ?? null, change: 'transferred' }, 'OK');

@@ -1,28 +1,23 @@
 /**
  * The command config: validates and shows the settings that `serve` would use with the same flags.
  */
-import type { Command } from 'commander';
 import { withServeFlags } from '../config/flags.ts';
 import type { EffectiveSetting } from '../config/effective-settings.ts';
-import { globalFormat } from '../context.ts';
-import { examples } from '../help.ts';
+import { globalFormat, type HoldfastCommand } from '../context.ts';
 import { printRows, type Format } from '../output.ts';
 import { checkHasData } from '../store-choice.ts';
 import { errorWithFileNames, tlsFiles, withFileNames } from '../logins/tls-files.ts';
 
-export function addConfigCommand(program: Command): void {
+export function addConfigCommand(program: HoldfastCommand): void {
   const command = program
     .command('config')
     .description('show the settings that `serve` would use, and where each comes from')
     .option('--check', 'only validate the settings and certificates: exit 0 if `serve` can start');
   withServeFlags(command)
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Give it the flags and the environment of \`serve\`. Limits of the cluster, such as maxKeyBytes, are
-the initial limits of a new cluster; \`holdfast limits\` shows those of a running one.
-${examples('holdfast config --config node.yaml', 'holdfast config --config node.yaml --check')}`,
-    )
+the initial limits of a new cluster; \`holdfast limits\` shows those of a running one.`)
+    .examples('holdfast config --config node.yaml', 'holdfast config --config node.yaml --check')
     .configureHelp({ showGlobalOptions: false })
     .action(async ({ check = false }: { readonly check?: boolean }) => {
       const format = globalFormat(command);

@@ -5,9 +5,8 @@ import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { messageOf } from '../../base/index.ts';
 import { reachedStatuses, checkNoneMissing } from '../status/cluster-status.ts';
-import { loginTarget, durationOption } from '../context.ts';
+import { loginTarget, durationOption, type HoldfastCommand } from '../context.ts';
 import { type ExitError, rejected, usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { writeOut, printResult } from '../output.ts';
 import { expectBytesOnStdout, isStandard } from '../streams/standard-streams.ts';
 
@@ -16,7 +15,7 @@ interface DebugFlags {
   readonly duration: string;
 }
 
-export function addDebugCommand(program: Command): void {
+export function addDebugCommand(program: HoldfastCommand): void {
   program
     .command('debug')
     .description('collect diagnostics: the status, metrics, log and profile of each node')
@@ -29,18 +28,15 @@ export function addDebugCommand(program: Command): void {
       'how long to observe the nodes, and then again to profile them; at most 60s',
       '5s',
     )
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 The file has a folder for each member, and a README.txt that explains it. Review the file before you
 share it: it has no values, certificates or tokens, but log lines may name keys, locks, clients and
 hosts. A node that does not respond is reported, and the others are still queried. The exit code is
-then 4.
-${examples(
-  'holdfast debug',
-  'holdfast debug --duration 30s --output slow-writes.tar.gz',
-  'kubectl -n holdfast exec holdfast-0 -- holdfast debug -o - > debug.tar.gz',
-)}`,
+then 4.`)
+    .examples(
+      'holdfast debug',
+      'holdfast debug --duration 30s --output slow-writes.tar.gz',
+      'kubectl -n holdfast exec holdfast-0 -- holdfast debug -o - > debug.tar.gz',
     )
     .action(async ({ output, duration }: DebugFlags, command: Command) => {
       const { format, target } = await loginTarget(command);

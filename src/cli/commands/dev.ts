@@ -2,7 +2,6 @@
  * The command dev: a whole cluster on this machine, one process for each node, durable by default.
  */
 import { join } from 'node:path';
-import type { Command } from 'commander';
 import {
   DEFAULT_STOP_TIMEOUT_MS,
   HoldfastError,
@@ -10,12 +9,11 @@ import {
   isAboutStoppedPeers,
 } from '../../base/index.ts';
 import type { EndpointStatus, HoldfastClient } from '../../client/index.ts';
-import { numberOption } from '../context.ts';
+import { numberOption, type HoldfastCommand } from '../context.ts';
 import { checkPortsFree } from '../dev/free-ports.ts';
 import { NodeProcess } from '../dev/node-process.ts';
 import { createScreen, type Screen } from '../dev/screen.ts';
 import { EXIT, ExitError, usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { parseStoreKind, storeIn, storeKindsIn, usualStoreKind } from '../store-choice.ts';
 
 const MAX_NODES = 9;
@@ -53,7 +51,7 @@ function planNodes(flags: DevFlags): PlannedNode[] {
   }));
 }
 
-export function addDevCommand(program: Command): void {
+export function addDevCommand(program: HoldfastCommand): void {
   program
     .command('dev')
     .description('run a local cluster, one process per node; Ctrl-C stops all nodes')
@@ -65,10 +63,7 @@ export function addDevCommand(program: Command): void {
       'data/dev',
     )
     .option('--port <port>', 'port of the first node; the others use the next ports', '7400')
-    .addHelpText(
-      'after',
-      examples('holdfast dev', 'holdfast dev --nodes 5 --store level --data data/five --port 7500'),
-    )
+    .examples('holdfast dev', 'holdfast dev --nodes 5 --store level --data data/five --port 7500')
     .configureHelp({ showGlobalOptions: false })
     .action(async (flags: DevFlags) => {
       const planned = planNodes(flags);

@@ -4,8 +4,7 @@ import type { Command } from 'commander';
 import { HoldfastError, printableJson } from '../../base/index.ts';
 import type { Entry, LogDump } from '../../log-store/index.ts';
 import { viewDirectory } from '../../stores/directory-view.ts';
-import { globalFormat } from '../context.ts';
-import { examples } from '../help.ts';
+import { globalFormat, type HoldfastCommand } from '../context.ts';
 import { printLine, writeOut } from '../output.ts';
 import { loadDriver } from '../store-choice.ts';
 import { layoutOf, printList } from '../streams/print-list.ts';
@@ -18,19 +17,16 @@ const ENTRIES = layoutOf<Entry>(['index', 'term', 'time', 'type', 'bytes'], (ent
   entry.data.length,
 ]);
 
-export function addDumpCommand(program: Command): void {
+export function addDumpCommand(program: HoldfastCommand): void {
   program
     .command('dump')
     .description("print a stopped node's log, without changing its data")
     .requiredOption('--data <directory>', "the stopped node's data directory")
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Prints the store's id, the term, the vote and the snapshot, and then a line for each entry: its
 index, term, cluster time, type and size in bytes. With -w json, entries also have their data, in
-base64. The last entries may not be committed.
-${examples('holdfast dump --data data/a', 'holdfast dump --data data/a -w json')}`,
-    )
+base64. The last entries may not be committed.`)
+    .examples('holdfast dump --data data/a', 'holdfast dump --data data/a -w json')
     .configureHelp({ showGlobalOptions: false })
     .action(async ({ data }: { readonly data: string }, command: Command) => {
       const format = globalFormat(command);

@@ -5,7 +5,7 @@
 import type { Command } from 'commander';
 import { once } from 'node:events';
 import type { ElectionEvent, ElectionLeader, Leadership, Registry } from '../../client/index.ts';
-import { durationOption, withClient } from '../context.ts';
+import { durationOption, withClient, type HoldfastCommand } from '../context.ts';
 import { EXIT, errorLine, ExitError, usageError } from '../exit.ts';
 import { printJson, printLine, valueForPeople, type Format, printResult } from '../output.ts';
 import { CONFLICT_OPTION, conflictCode, waitOptions } from '../locks/lock-conflict.ts';
@@ -88,7 +88,7 @@ async function elect(
   });
 }
 
-export function addElectCommand(program: Command): void {
+export function addElectCommand(program: HoldfastCommand): void {
   program
     .command('elect <name> [value] [command...]')
     .description('campaign to become the leader of a named election, or --observe its leaders')
@@ -97,17 +97,14 @@ export function addElectCommand(program: Command): void {
     .option('--wait <duration>', 'wait at most this long; by default there is no limit')
     .option(...CONFLICT_OPTION)
     .option('--ttl <duration>', 'how long the leadership lasts after the leader dies', '10s')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Waits to be elected, proclaims VALUE, and leads until stopped; with "-- command", until the command
 ends. The command gets HOLDFAST_LOCK_NAME, HOLDFAST_LOCK_SESSION and HOLDFAST_LOCK_TOKEN in its
 environment, and is killed before another candidate can lead, within the limits of "holdfast lock".
 
 Examples:
   holdfast elect jobs/leader 10.0.0.7:8080 -- ./serve.sh
-  holdfast elect jobs/leader --observe`,
-    )
+  holdfast elect jobs/leader --observe`)
     .action(
       async (
         name: string,

@@ -2,10 +2,10 @@
 import type { Command } from 'commander';
 import { byteStringToBytes, supports, utf8ToByteString } from '../../base/index.ts';
 import { levelIn, newestStatus } from '../status/cluster-status.ts';
-import { withClient, type ClientContext } from '../context.ts';
+import { withClient, type ClientContext, type HoldfastCommand } from '../context.ts';
 import { usageError } from '../exit.ts';
 import type { ExportedRecord, ExportFormat } from '../export-lines.ts';
-import { BACKUP_FORMS, examples } from '../help.ts';
+import { BACKUP_FORMS } from '../help.ts';
 import { writeOut } from '../output.ts';
 import { makeStdoutPrivate } from '../streams/standard-streams.ts';
 import { choiceOption } from '../option-values.ts';
@@ -77,15 +77,13 @@ async function writeExport(source: KeySource, format: ExportFormat): Promise<num
   return count;
 }
 
-export function addExportCommand(program: Command): void {
+export function addExportCommand(program: HoldfastCommand): void {
   program
     .command('export [prefix]')
     .description('print every key in a format that `import` reads, as of one revision')
     .option('--format <format>', EXPORT_FORMATS.join(', '), 'jsonl')
     .option('--backup <backup>', 'read the keys from a backup, without a cluster')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 jsonl and csv are lossless: they have the exact bytes of keys and values, and each key's remaining
 TTL. tsv has only the text of keys and values.
 
@@ -94,12 +92,11 @@ Only keys are exported: no jobs, maps, tables, state machines, users, sessions o
 
 csv is safe to open in a spreadsheet. Text that it would run or convert, such as =1+1 or 007, gets a
 leading apostrophe and the encoding "escaped". \`import\` removes that apostrophe again.
-${BACKUP_FORMS}
-${examples(
-  'holdfast export config/ > config.jsonl',
-  'holdfast export --format csv > all.csv',
-  'holdfast export orders/ --backup s3://bucket/shop | holdfast import -',
-)}`,
+${BACKUP_FORMS}`)
+    .examples(
+      'holdfast export config/ > config.jsonl',
+      'holdfast export --format csv > all.csv',
+      'holdfast export orders/ --backup s3://bucket/shop | holdfast import -',
     )
     .action(async (prefix: string = '', flags: ExportFlags, command: Command) => {
       const format = choiceOption('--format', EXPORT_FORMATS, flags.format);

@@ -2,9 +2,14 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import type { Command } from 'commander';
-import { durationOption, ttlOption, numberOption, withClient } from '../context.ts';
+import {
+  durationOption,
+  ttlOption,
+  numberOption,
+  withClient,
+  type HoldfastCommand,
+} from '../context.ts';
 import { ExitError, errorLine, exitCodeOf, usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import type { ImportTotals } from '../import/put-records.ts';
 import type { RecordList } from '../import/record-list.ts';
 import { printJson } from '../output.ts';
@@ -23,7 +28,7 @@ interface ImportFlags {
   readonly quotes?: string;
 }
 
-export function addImportCommand(program: Command): void {
+export function addImportCommand(program: HoldfastCommand): void {
   program
     .command('import <file>')
     .description('put every record of a file ("-" for stdin): lines, CSV, TSV or JSON')
@@ -37,22 +42,19 @@ export function addImportCommand(program: Command): void {
       '--quotes <what>',
       'for TSV without a header. remove: strip the quotes around cells; keep: read lines literally',
     )
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 A file has JSON objects with "key" and "value", a table (CSV or TSV) whose header line names the
 columns key and value, or lines of "key TAB value". The field or column ttlMs has a TTL in
 milliseconds.
 
 The whole file is checked first: if a line has a fault, nothing is stored. The keys are then put in
 transactions, which are retried across a change of leader. If the cluster stops the import midway,
-correct the cause and run it again: it puts the same keys once more.
-${examples(
-  "dpkg-query -W -f '${Package}\\t${Version}\\n' | holdfast import - --prefix packages/",
-  `echo '{"key":"flags/new-ui","value":{"on":true}}' | holdfast import -`,
-  'holdfast import config.csv --encoding windows-1252',
-  'holdfast import settings.json --format consul',
-)}`,
+correct the cause and run it again: it puts the same keys once more.`)
+    .examples(
+      "dpkg-query -W -f '${Package}\\t${Version}\\n' | holdfast import - --prefix packages/",
+      `echo '{"key":"flags/new-ui","value":{"on":true}}' | holdfast import -`,
+      'holdfast import config.csv --encoding windows-1252',
+      'holdfast import settings.json --format consul',
     )
     .action(runImport);
 }

@@ -4,7 +4,6 @@ import { printable } from '../../base/index.ts';
 import type { FoundJob, Jobs, ListJobsOptions, QueueDetails } from '../../client/api/jobs.ts';
 import { withClient, type ClientContext, limitOption, type HoldfastCommand } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { itemsOf, jsonText } from '../machines/machine-context.ts';
 import { printJson, printLine, printResult, printText, table, type Row } from '../output.ts';
 import { dateText } from '../point-in-time.ts';
@@ -53,12 +52,9 @@ function jobsOf(jobs: Jobs, filter: Filter, limit?: number): AsyncIterable<Found
 function addList(jobs: HoldfastCommand): void {
   listCommand(jobs, 'list [queue]', 'list jobs; finished ones only with --state done')
     .addOption(new Option('--state <state>', 'list only these').choices(STATES))
-    .addHelpText(
-      'after',
-      `
-DUE is when a waiting job may run, when a running one was due, or when any other one ended.
-${examples('holdfast jobs list -w table', 'holdfast jobs list mails --state dead')}`,
-    )
+    .notes(`
+DUE is when a waiting job may run, when a running one was due, or when any other one ended.`)
+    .examples('holdfast jobs list -w table', 'holdfast jobs list mails --state dead')
     .action(async (queue: string | undefined, flags: ListFlags, command: Command) => {
       const limit = limitOption('--limit', flags.limit);
       const filter: Filter = { ...command.opts(), queue };
@@ -94,12 +90,9 @@ function addShow(jobs: HoldfastCommand): void {
     .command('show <id>')
     .description('show a job with its data, and its result or its error and stack')
     .option('--key <key>', 'show the newest job with this key; <id> is then the name of its queue')
-    .addHelpText(
-      'after',
-      `
-Exit code: 1 if there is no such job.
-${examples('holdfast jobs show mails:1798513200000', 'holdfast jobs show mails --key welcome/7')}`,
-    )
+    .notes(`
+Exit code: 1 if there is no such job.`)
+    .examples('holdfast jobs show mails:1798513200000', 'holdfast jobs show mails --key welcome/7')
     .action(async (id: string, { key }: { key?: string }, command: Command) => {
       if (id.includes(':') === (key !== undefined))
         throw usageError('give either an id from `holdfast jobs list`, or a queue and --key KEY');
@@ -143,13 +136,10 @@ function addSettlement(jobs: HoldfastCommand, action: keyof typeof HELP): void {
         .choices(['dead', 'waiting'])
         .default('dead'),
     )
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Exit code: 1 if one is left, since ${reasons}.
-The others are ${done} all the same. --all omits the next date of a job with \`cron\`.
-${examples(`holdfast jobs ${action} mails:1798513200000`, `holdfast jobs ${action} --all mails`)}`,
-    )
+The others are ${done} all the same. --all omits the next date of a job with \`cron\`.`)
+    .examples(`holdfast jobs ${action} mails:1798513200000`, `holdfast jobs ${action} --all mails`)
     .action(async (given: string[], { all, state }: AllFlags, command: Command) => {
       const ids = [...new Set(given)];
       if ((all !== undefined) === ids.length > 0)
@@ -179,7 +169,7 @@ function addRun(jobs: HoldfastCommand): void {
   jobs
     .command('run <schedule>')
     .description('add a run of a schedule now, and print its id without waiting for it')
-    .addHelpText('after', examples('holdfast jobs run report'))
+    .examples('holdfast jobs run report')
     .clientAction(
       async ({ client, format }, name: string) => {
         const result = await client.jobs.runNow(name);
@@ -195,15 +185,12 @@ export function addJobCommands(program: HoldfastCommand): void {
   const jobs = program
     .command('jobs')
     .description('show the queues and schedules that you may read, and manage their jobs')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Times are local. NOTE is "dormant" for a schedule that no running process declares. It is
 "withheld" while a job that has lost two processes waits five minutes or more, since one more loss
 would cost the majority: start the missing voter, or a worker in a client. It also counts runs that
-are "overdue" after their default timeout, kept jobs that are "done", and "expired" dead letters.
-${examples('holdfast jobs', 'holdfast jobs list mails --state dead', 'holdfast jobs run report')}`,
-    )
+are "overdue" after their default timeout, kept jobs that are "done", and "expired" dead letters.`)
+    .examples('holdfast jobs', 'holdfast jobs list mails --state dead', 'holdfast jobs run report')
     .clientAction(async ({ client, format }) => {
       const queues = await client.jobs.queues();
       // `queues` accepts a caller who may only add jobs, but `list` rejects it.

@@ -11,7 +11,6 @@ import {
   type HoldfastCommand,
 } from '../context.ts';
 import { rejected, usageError, type ExitError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { AT, findPointInTime } from '../point-in-time.ts';
 import { printRecord, printResult, writeRaw, writeValue } from '../output.ts';
 import { printList, RECORDS, type ListLayout } from '../streams/print-list.ts';
@@ -80,10 +79,7 @@ function addPut(program: HoldfastCommand): void {
     .option('--session <id>', 'act as this session, for example as the holder of the lock')
     .option(...TOKEN)
     .option('--ephemeral', 'delete the key when the session given by --session ends')
-    .addHelpText(
-      'after',
-      examples('holdfast put config/rate 100 --ttl 10m', 'holdfast put config/tls - < tls.json'),
-    )
+    .examples('holdfast put config/rate 100 --ttl 10m', 'holdfast put config/tls - < tls.json')
     .action(async (key: string, value: string, options, command: Command) => {
       if (options.ephemeral === true && options.session === undefined) {
         throw usageError('--ephemeral needs --session: the key ends with that session');
@@ -111,18 +107,15 @@ function addGet(program: HoldfastCommand): void {
     .option('--revision <number>', 'read the value as of this revision')
     .option(...AT)
     .option('--consistency <level>', CONSISTENCIES.join(', '), 'linearizable')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 linearizable returns everything acknowledged before the read began. lease does so too as long as
 clocks run at about the same rate, and contacts fewer nodes. local returns the state of the
-connected node, which may be stale.
-${examples(
-  'rate=$(holdfast get config/rate)',
-  'holdfast get config/rate -w json',
-  'holdfast get config/rate --at 5m',
-  'holdfast get logo.png --raw > logo.png',
-)}`,
+connected node, which may be stale.`)
+    .examples(
+      'rate=$(holdfast get config/rate)',
+      'holdfast get config/rate -w json',
+      'holdfast get config/rate --at 5m',
+      'holdfast get logo.png --raw > logo.png',
     )
     .action(async (key: string, options, command: Command) => {
       const consistency = choiceOption('--consistency', CONSISTENCIES, options.consistency);
@@ -160,10 +153,7 @@ function addDelete(program: HoldfastCommand): void {
       '--prefix',
       'remove every key with this prefix in one revision, and print how many were removed',
     )
-    .addHelpText(
-      'after',
-      examples('holdfast delete config/rate', 'holdfast delete config/ --prefix'),
-    )
+    .examples('holdfast delete config/rate', 'holdfast delete config/ --prefix')
     .action(async (key: string, options: DeleteOptions, command: Command) => {
       const holder = holderIn(options);
       if (holder !== undefined && options.prefix === true) {
@@ -191,10 +181,7 @@ function addIncrement(program: HoldfastCommand): void {
     .description('add to a whole number, 1 by default, and print the sum; no key counts as 0')
     .option('--ttl <duration>', 'if this creates the key, expire it after this time')
     .option('--session <id>', 'act as this session, for example as the holder of the lock')
-    .addHelpText(
-      'after',
-      examples('holdfast increment tries/ada --ttl 1m', 'holdfast increment stock/7 -2'),
-    )
+    .examples('holdfast increment tries/ada --ttl 1m', 'holdfast increment stock/7 -2')
     .action(async (key: string, by = '1', flags: SessionFlag & TtlFlag, command: Command) => {
       if (!/^-?\d+$/.test(by)) throw usageError(`increment takes a whole number, not '${by}'`);
       const terms = { ...ttlFlag(flags), ...sessionFlag(flags) };
@@ -210,7 +197,7 @@ function addExpire(program: HoldfastCommand): void {
     .command('expire <key> <ttl>')
     .description('give a key a new TTL; exit 1 when there is no such key')
     .option('--session <id>', 'act as this session, for example as the holder of the lock')
-    .addHelpText('after', examples('holdfast expire logins/7 30m'))
+    .examples('holdfast expire logins/7 30m')
     .action(async (key: string, ttl: string, flags: SessionFlag, command: Command) => {
       const ttlMs = ttlOption(ttl, 'expire');
       await withClient(command, async ({ client, format }) => {
@@ -226,7 +213,7 @@ function addPersist(program: HoldfastCommand): void {
     .command('persist <key>')
     .description("remove a key's TTL; exit 1 when there is no such key")
     .option('--session <id>', 'act as this session, for example as the holder of the lock')
-    .addHelpText('after', examples('holdfast persist config/rate'))
+    .examples('holdfast persist config/rate')
     .clientAction(async ({ client, format }, key: string, options: SessionFlag) => {
       const record = await client.registry.persist(key, sessionFlag(options));
       if (record === undefined) throw notFound(key);
@@ -245,10 +232,7 @@ function addList(program: HoldfastCommand): void {
     .option('--keys-only', 'print keys without values')
     .option('--count', 'print only the number of keys')
     .option('--consistency <level>', CONSISTENCIES.join(', '), 'linearizable')
-    .addHelpText(
-      'after',
-      examples('holdfast list config/ -w table', 'holdfast list users/ --keys-only --limit 10'),
-    )
+    .examples('holdfast list config/ -w table', 'holdfast list users/ --keys-only --limit 10')
     .action(async (prefix: string | undefined, options, command: Command) => {
       const limit =
         options.limit === undefined ? {} : { limit: numberOption('--limit', options.limit) };

@@ -4,7 +4,6 @@ import { FIRST_LEVEL } from '../../base/index.ts';
 import type { MemberStatus, StatusReport } from '../../client/index.ts';
 import { newestStatus } from '../status/cluster-status.ts';
 import { withClient, type HoldfastCommand } from '../context.ts';
-import { examples } from '../help.ts';
 import { parseSettings } from '../node-settings.ts';
 import { printJson, printLine, printText, table, type Format, printRows } from '../output.ts';
 
@@ -44,15 +43,12 @@ function addLevel(program: HoldfastCommand): void {
       "show the cluster's level (its format version), and what keeps it from being raised",
     )
     .option('--raise', 'raise the level now to the highest that all members support; see below')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 The level determines which formats the log may use. When all nodes are upgraded, the cluster raises
 its level to that of the new release automatically, a minute after the last node has joined; with
 \`serve --hold-level\` it waits for --raise. Until then any node can be downgraded to the previous
-release. Afterwards none can: the log holds entries that the previous release cannot read.
-${examples('holdfast level', 'holdfast level --raise')}`,
-    )
+release. Afterwards none can: the log holds entries that the previous release cannot read.`)
+    .examples('holdfast level', 'holdfast level --raise')
     .clientAction(async ({ client, target, format }, { raise }: { raise?: boolean }) => {
       if (raise === true) await client.raiseLevel();
       printLevel(format, await newestStatus(target));
@@ -68,14 +64,14 @@ function addLimits(program: HoldfastCommand): void {
   limits
     .command('list', { isDefault: true })
     .description('list the active limits')
-    .addHelpText('after', examples('holdfast limits list', 'holdfast limits -w json'))
+    .examples('holdfast limits list', 'holdfast limits -w json')
     .clientAction(async ({ client, format }) => {
       printLimits(format, await client.registry.limits.get());
     });
   limits
     .command('set <name=value...>')
     .description('change the named limits of the running cluster')
-    .addHelpText('after', examples('holdfast limits set maxValueBytes=4194304 maxTxnOps=2048'))
+    .examples('holdfast limits set maxValueBytes=4194304 maxTxnOps=2048')
     .action(async (pairs: readonly string[], _flags: object, command: Command) => {
       const changes = parseSettings(pairs, 'limits set');
       await withClient(command, async ({ client, format }) => {

@@ -4,8 +4,7 @@
 import type { Command } from 'commander';
 import { HoldfastError } from '../../base/index.ts';
 import type { LockDetails, LockQueueEntry, Registry, SessionDetails } from '../../client/index.ts';
-import { numberOption, withClient, limitOption } from '../context.ts';
-import { examples } from '../help.ts';
+import { numberOption, withClient, limitOption, type HoldfastCommand } from '../context.ts';
 import { AT, findPointInTime, noteUnknown } from '../point-in-time.ts';
 import { printResult, type Row, valueAsText, bytesJson } from '../output.ts';
 import { printList, type ListLayout } from '../streams/print-list.ts';
@@ -199,25 +198,22 @@ function ignoreDenied(error: unknown): readonly SessionDetails[] {
   throw error;
 }
 
-function addLocks(program: Command): void {
+function addLocks(program: HoldfastCommand): void {
   program
     .command('locks [prefix]')
     .description('list held locks: mode, holders, number of waiting sessions, age and time left')
     .option('--limit <count>', 'print at most this many')
     .option(...AT)
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Given the full name of a lock, it also lists the waiting sessions in queue order, and the client of
 each session. A time like "15.2 s" is how long the session has held the lock or waited for it.
 "<15.2 s" includes the wait, since the node does not know when the session got the lock. The
-column LEFT of -w table is the time until the session expires unless its client renews it.
-${examples(
-  'holdfast locks jobs/ -w table',
-  'holdfast locks jobs/nightly',
-  'holdfast locks jobs/nightly --at 03:12',
-  'holdfast locks --limit 20',
-)}`,
+column LEFT of -w table is the time until the session expires unless its client renews it.`)
+    .examples(
+      'holdfast locks jobs/ -w table',
+      'holdfast locks jobs/nightly',
+      'holdfast locks jobs/nightly --at 03:12',
+      'holdfast locks --limit 20',
     )
     .action(
       async (
@@ -259,18 +255,15 @@ ${examples(
     );
 }
 
-function addLockBreak(program: Command): void {
+function addLockBreak(program: HoldfastCommand): void {
   program
     .command('lock-break <name>')
     .description('for operators: release a lock by force; the history records this')
     .requiredOption('--token <token>', "the holder's fencing token, as `holdfast locks` shows it")
     .requiredOption('--reason <text>', 'the reason, which watchers of the lock receive')
-    .addHelpText(
-      'after',
-      `
-The holder is notified, but may still be working: only resources that check fencing tokens are safe.
-${examples("holdfast lock-break jobs/nightly --token 42 --reason 'host-7 hangs'")}`,
-    )
+    .notes(`
+The holder is notified, but may still be working: only resources that check fencing tokens are safe.`)
+    .examples("holdfast lock-break jobs/nightly --token 42 --reason 'host-7 hangs'")
     .action(async (name: string, flags: { token: string; reason: string }, command: Command) => {
       const token = numberOption('--token', flags.token);
       await withClient(command, async ({ client, format }) => {
@@ -280,7 +273,7 @@ ${examples("holdfast lock-break jobs/nightly --token 42 --reason 'host-7 hangs'"
     });
 }
 
-export function addLockListCommands(program: Command): void {
+export function addLockListCommands(program: HoldfastCommand): void {
   addLocks(program);
   addLockBreak(program);
 }

@@ -4,9 +4,8 @@
  */
 import type { Command } from 'commander';
 import type { Lock, LockOptions, Registry } from '../../client/index.ts';
-import { durationOption, numberOption, withClient } from '../context.ts';
+import { durationOption, numberOption, withClient, type HoldfastCommand } from '../context.ts';
 import { usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { type Format, printResult, printRows } from '../output.ts';
 import { CONFLICT_OPTION, conflictCode, waitOptions } from '../locks/lock-conflict.ts';
 import { runUnderLock, withGuard, interruptibly } from '../locks/under-lock.ts';
@@ -55,7 +54,7 @@ safe if it rejects a token lower than the highest it has seen.
 
 SIGUSR1 and SIGUSR2 are passed on to the command's own process, and ignored until it starts.`;
 
-function addLock(program: Command): void {
+function addLock(program: HoldfastCommand): void {
   program
     .command('lock <name> [command...]')
     .description('acquire a lock; with "-- command", hold it while the command runs')
@@ -68,24 +67,21 @@ function addLock(program: Command): void {
     .option('--permits <number>', 'permits to acquire, with --limit; the default is 1')
     .option('--delay <duration>', 'keep the lock unavailable for this long if its session expires')
     .option('--metadata <text>', 'shown by `holdfast locks`')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Without a command, \`holdfast lock\` opens a session for the lock, prints the session and the token
 for \`holdfast unlock\`, and exits. The lock stays held until it is unlocked or --ttl has passed.
 
 Everything after the name, from the first word that is not an option, is the command. Its exit code
 is returned, or 127 if there is no such program, and 126 if it cannot be run.
 
-${COMMAND_HELP}
-${examples(
-  'holdfast lock jobs/nightly --wait 5s -- ./backup.sh',
-  'holdfast lock jobs/nightly --try -E 75 -- ./backup.sh   # 75: the lock is already held',
-  'holdfast lock reports --shared -- ./read-reports.sh',
-  'holdfast lock licences --limit 3 -- ./render.sh',
-  'eval "$(holdfast lock jobs/nightly --ttl 1m)"   # sets $session and $token',
-  'holdfast unlock jobs/nightly --session "$session" --token "$token"',
-)}`,
+${COMMAND_HELP}`)
+    .examples(
+      'holdfast lock jobs/nightly --wait 5s -- ./backup.sh',
+      'holdfast lock jobs/nightly --try -E 75 -- ./backup.sh   # 75: the lock is already held',
+      'holdfast lock reports --shared -- ./read-reports.sh',
+      'holdfast lock licences --limit 3 -- ./render.sh',
+      'eval "$(holdfast lock jobs/nightly --ttl 1m)"   # sets $session and $token',
+      'holdfast unlock jobs/nightly --session "$session" --token "$token"',
     )
     .action(async (name: string, words: string[], flags: LockFlags, command: Command) => {
       const ttl = durationOption('--ttl', flags.ttl);
@@ -128,7 +124,7 @@ async function lockAndLeave(
   const session = await registry.openSession({ ttl: `${ttlMs}ms`, label: 'cli', keepAlive: false });
   // Ignore a failed renewal: if the session is lost, the pending `lock` call throws.
   const renew = (): void => void session.keepAlive().catch(() => undefined);
-  using _renewals = setInterval(renew, session.ttlMs / 3);
+  using _ = setInterval(renew, session.ttlMs / 3);
   try {
     const lock = await session.lock(name, options);
     await session.keepAlive();
@@ -146,13 +142,13 @@ function printLock(format: Format, lock: Lock, ttlMs: number): void {
   printRows(format, json, ['name', 'session', 'token', 'ttl ms'], [Object.values(json)], lines);
 }
 
-function addUnlock(program: Command): void {
+function addUnlock(program: HoldfastCommand): void {
   program
     .command('unlock <name>')
     .description('release a lock that `holdfast lock` acquired')
     .requiredOption('--session <id>', 'the session that `lock` printed')
     .requiredOption('--token <token>', 'the fencing token that `lock` printed')
-    .addHelpText('after', examples('holdfast unlock jobs/nightly --session 7 --token 4'))
+    .examples('holdfast unlock jobs/nightly --session 7 --token 4')
     .action(async (name: string, flags: { session: string; token: string }, command: Command) => {
       const lock = {
         session: numberOption('--session', flags.session),
@@ -165,7 +161,7 @@ function addUnlock(program: Command): void {
     });
 }
 
-export function addLockCommands(program: Command): void {
+export function addLockCommands(program: HoldfastCommand): void {
   addLock(program);
   addUnlock(program);
 }

@@ -4,9 +4,8 @@ import { LOG_LEVELS, messageOf, type LogLevel } from '../../base/index.ts';
 import type { EndpointStatus } from '../../client/index.ts';
 import { isSpare, nodesIn, reachedStatuses, checkNoneMissing } from '../status/cluster-status.ts';
 import type { KnownNode } from '../status/cluster-status.ts';
-import { loginTarget } from '../context.ts';
+import { loginTarget, type HoldfastCommand } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { printRows } from '../output.ts';
 
 interface NodeLevel extends KnownNode {
@@ -14,18 +13,15 @@ interface NodeLevel extends KnownNode {
   readonly problem: string | null;
 }
 
-export function addLogLevelCommand(program: Command): void {
+export function addLogLevelCommand(program: HoldfastCommand): void {
   program
     .command('log-level')
     .addArgument(new Argument('[level]', 'the lowest level to log from now on').choices(LOG_LEVELS))
     .description('show the log level of the running nodes, or change it until they restart')
     .option('--node <id>', 'one node only; by default every member')
-    .addHelpText(
-      'after',
-      `
-A node that restarts returns to its configured level. Exit code: 4 when a node did not respond.
-${examples('holdfast log-level', 'holdfast log-level debug --node b', 'holdfast log-level info')}`,
-    )
+    .notes(`
+A node that restarts returns to its configured level. Exit code: 4 when a node did not respond.`)
+    .examples('holdfast log-level', 'holdfast log-level debug --node b', 'holdfast log-level info')
     .action(async (level: LogLevel | undefined, { node }: { node?: string }, command: Command) => {
       const { format, target } = await loginTarget(command);
       const known = chosen(await reachedStatuses(target), node);

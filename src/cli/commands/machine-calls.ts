@@ -2,9 +2,8 @@
 import type { Command } from 'commander';
 import { messageOf, printable } from '../../base/index.ts';
 import type { MachineInspector } from '../../client/machines/inspector.ts';
-import { numberOption, limitOption } from '../context.ts';
+import { numberOption, limitOption, type HoldfastCommand } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { itemsOf, jsonText, withConsistency, withMachine } from '../machines/machine-context.ts';
 import { printJson, printLine, printResult, printText, table, type Format } from '../output.ts';
 import { readStdin } from '../streams/stdin.ts';
@@ -41,13 +40,10 @@ function printReturned(
   else printResult(format, { ...returned, result: result ?? null }, jsonText(result) ?? none);
 }
 
-function addQuery(machine: Command): void {
+function addQuery(machine: HoldfastCommand): void {
   withConsistency(machine.command('query <machine> [json]'))
     .description("print what the machine's `query` returns; - reads the request from stdin")
-    .addHelpText(
-      'after',
-      examples('holdfast machine query seats', `holdfast machine query orders '{"id":7}'`),
-    )
+    .examples('holdfast machine query seats', `holdfast machine query orders '{"id":7}'`)
     .action(async (name: string, json: string | undefined, _flags: object, command: Command) => {
       const request = json === undefined ? undefined : await jsonArgument('query', json);
       await withMachine(command, name, async (inspector, format) => {
@@ -56,16 +52,13 @@ function addQuery(machine: Command): void {
     });
 }
 
-function addPropose(machine: Command): void {
+function addPropose(machine: HoldfastCommand): void {
   machine
     .command('propose <machine> <json>')
     .description('apply one command and print its result; - reads the command from stdin')
-    .addHelpText(
-      'after',
-      `
-A node checks the command with the machine's schema, and encodes it with its codec.
-${examples(`holdfast machine propose seats '{"seat":"12A","name":"Ann"}'`)}`,
-    )
+    .notes(`
+A node checks the command with the machine's schema, and encodes it with its codec.`)
+    .examples(`holdfast machine propose seats '{"seat":"12A","name":"Ann"}'`)
     .action(async (name: string, json: string, _flags: object, command: Command) => {
       const given = await jsonArgument('command', json);
       const propose = async (inspector: MachineInspector, format: Format): Promise<void> =>
@@ -80,14 +73,14 @@ interface WatchFlags {
   readonly count?: string;
 }
 
-function addWatch(machine: Command): void {
+function addWatch(machine: HoldfastCommand): void {
   machine
     .command('watch <machine>')
     .description('print the events that a machine emits, until Ctrl-C')
     .option('--topic <topic>', 'only the events under this topic')
     .option('--from <revision>', 'start at this revision instead of the next one')
     .option('--count <events>', 'stop after this many events')
-    .addHelpText('after', examples('holdfast machine watch orders --topic trades -w json'))
+    .examples('holdfast machine watch orders --topic trades -w json')
     .action(async (name: string, flags: WatchFlags, command: Command) => {
       const count = limitOption('--count', flags.count);
       const options = {
@@ -95,7 +88,7 @@ function addWatch(machine: Command): void {
         ...(flags.from !== undefined && { from: numberOption('--from', flags.from) }),
       };
       await withMachine(command, name, async ({ raw }, format) => {
-        const print = ({ revision, topic, event }: MachineEvent<unknown>): void => {
+        const print = ({ revision, topic, event }: MachineEvent): void => {
           if (format === 'json') printJson({ revision, topic, event });
           else printLine(`${revision}\t${printable(topic) || '-'}\t${jsonText(event)}`);
         };
@@ -128,18 +121,15 @@ async function settleAll(
   return count + (await inspector.backlog[action](ids));
 }
 
-function addSettlement(machine: Command, action: keyof typeof SETTLEMENTS): void {
+function addSettlement(machine: HoldfastCommand, action: keyof typeof SETTLEMENTS): void {
   const { done, help } = SETTLEMENTS[action];
   machine
     .command(`${action} <machine> [ids...]`)
     .description(help)
     .option('--all', 'every dead letter of the machine')
-    .addHelpText(
-      'after',
-      `
-Exit code: 1 if an id is not that of a dead letter; the others are ${done} all the same.
-${examples(`holdfast machine ${action} jobs 1207/1`, `holdfast machine ${action} jobs --all`)}`,
-    )
+    .notes(`
+Exit code: 1 if an id is not that of a dead letter; the others are ${done} all the same.`)
+    .examples(`holdfast machine ${action} jobs 1207/1`, `holdfast machine ${action} jobs --all`)
     .action(async (name: string, given: string[], { all }: { all?: true }, command: Command) => {
       const ids = [...new Set(given)];
       const list = `\`holdfast machine dead-letters ${name}\``;
@@ -156,20 +146,17 @@ ${examples(`holdfast machine ${action} jobs 1207/1`, `holdfast machine ${action}
     });
 }
 
-function addAccept(machine: Command): void {
+function addAccept(machine: HoldfastCommand): void {
   machine
     .command('accept <machine>')
     .description('make nodes that have diverged serve the machine again, with their current state')
     .option('--revision <number>', 'first raise the revision, and so all later tokens, to this')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 This repairs nothing: each node keeps its current state. First inspect the state with
 \`holdfast machine show\`, and compare the nodes with \`holdfast verify\`. If they reject keys,
 revisions and fencing tokens continue from the date, and history is compacted. Below cluster level 6
-tokens may repeat instead, unless --revision is just above the highest that resources have seen.
-${examples('holdfast machine accept seats')}`,
-    )
+tokens may repeat instead, unless --revision is just above the highest that resources have seen.`)
+    .examples('holdfast machine accept seats')
     .action(async (name: string, flags: { readonly revision?: string }, command: Command) => {
       const revision =
         flags.revision === undefined ? 0 : numberOption('--revision', flags.revision);
@@ -180,7 +167,7 @@ ${examples('holdfast machine accept seats')}`,
     });
 }
 
-export function addMachineCalls(machine: Command): void {
+export function addMachineCalls(machine: HoldfastCommand): void {
   addQuery(machine);
   addPropose(machine);
   addWatch(machine);

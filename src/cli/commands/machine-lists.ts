@@ -9,8 +9,7 @@ import type {
   StateProperty,
 } from '../../client/machines/inspection.ts';
 import type { MachineInspector } from '../../client/machines/inspector.ts';
-import { limitOption } from '../context.ts';
-import { examples } from '../help.ts';
+import { limitOption, type HoldfastCommand } from '../context.ts';
 import { itemsOf, jsonText, withConsistency, withMachine } from '../machines/machine-context.ts';
 import { layoutOf, printList, type ListLayout } from '../streams/print-list.ts';
 
@@ -58,24 +57,25 @@ const DEAD_LETTERS = layoutOf<DeadLetter<unknown, unknown>>(
   },
 );
 
-export function listCommand(parent: Command, usage: string, description: string): Command {
+export function listCommand(
+  parent: HoldfastCommand,
+  usage: string,
+  description: string,
+): HoldfastCommand {
   const command = parent.command(usage).description(description);
   return withConsistency(command.option('--limit <count>', 'print at most this many'));
 }
 
-function addShow(machine: Command): void {
+function addShow(machine: HoldfastCommand): void {
   listCommand(
     machine,
     'show <machine> [property]',
     "list the properties of a machine's state, or print one",
   )
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 A map is read in pages, so entries that change meanwhile may be missed or repeated. The command
-requires read permission on the machine, and the permission \`operate\`.
-${examples('holdfast machine show seats', 'holdfast machine show seats taken --limit 20')}`,
-    )
+requires read permission on the machine, and the permission \`operate\`.`)
+    .examples('holdfast machine show seats', 'holdfast machine show seats taken --limit 20')
     .action(
       async (name: string, property: string | undefined, flags: ListFlags, command: Command) => {
         const limit = limitOption('--limit', flags.limit);
@@ -95,13 +95,13 @@ ${examples('holdfast machine show seats', 'holdfast machine show seats taken --l
 }
 
 function addList<Item>(
-  machine: Command,
+  machine: HoldfastCommand,
   [list, description]: readonly [string, string],
   read: (inspector: MachineInspector, page: PageRequest) => Promise<Page<Item>>,
   layout: ListLayout<Item>,
 ): void {
   listCommand(machine, `${list} <machine>`, description)
-    .addHelpText('after', examples(`holdfast machine ${list} nightly -w table`))
+    .examples(`holdfast machine ${list} nightly -w table`)
     .action(async (name: string, flags: ListFlags, command: Command) => {
       const limit = limitOption('--limit', flags.limit);
       await withMachine(command, name, (inspector, format) =>
@@ -114,7 +114,7 @@ function addList<Item>(
     });
 }
 
-export function addMachineLists(machine: Command): void {
+export function addMachineLists(machine: HoldfastCommand): void {
   addShow(machine);
   const timers = ['timers', 'list the pending timers and schedules'] as const;
   addList(machine, timers, (one, page) => one.timers(page), TIMERS);

@@ -11,7 +11,6 @@ import {
 } from '../status/cluster-status.ts';
 import { clientTarget, withClient, type HoldfastCommand } from '../context.ts';
 import { rejected } from '../exit.ts';
-import { examples } from '../help.ts';
 import { isOld, waitText } from '../machines/machine-notes.ts';
 import { printResult } from '../output.ts';
 import { agrees } from '../logins/passwords.ts';
@@ -96,7 +95,7 @@ function addList(machine: HoldfastCommand): void {
     .command('list')
     .alias('ls')
     .description('list the active state machines with their sizes, and the dropped ones')
-    .addHelpText('after', examples('holdfast machine list -w table'))
+    .examples('holdfast machine list -w table')
     .action(async (_flags: object, command: Command) => {
       const { format, target } = await clientTarget(command);
       await printList(format, listedIn(await statusesOf(target)), MACHINES);
@@ -164,14 +163,11 @@ function addDrop(machine: HoldfastCommand): void {
     .command('drop <machine>')
     .description('remove a machine permanently, with its state, timers and pending effects')
     .option('--yes', 'do not ask for confirmation')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Keys that the machine has written are kept. The machine's name cannot be reused. The command waits
 until each node can be started without the machine, in any order. Exit code: 4 when a member does
-not reach that point within --timeout; the machine is still dropped.
-${examples('holdfast machine drop orders', 'holdfast machine drop orders --yes')}`,
-    )
+not reach that point within --timeout; the machine is still dropped.`)
+    .examples('holdfast machine drop orders', 'holdfast machine drop orders --yes')
     .action(async (name: string, { yes }: { yes?: true }, command: Command) => {
       const { target } = await clientTarget(command);
       if (yes !== true && !(await agreesToLose(target, name))) {
@@ -189,15 +185,12 @@ function addResetDate(machine: HoldfastCommand): void {
   machine
     .command('reset-date')
     .description("reset the date of all state machines to the leader's clock")
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 The date of state machines never goes backwards by itself. So after a leader's clock was far ahead,
 the date stops and schedules do not run. This command ends that wait. Scheduled runs that happened
 early are repeated on their proper dates, and postponed timers are tried immediately. The clocks of
-the leader and of this computer must agree within a minute.
-${examples('holdfast machine reset-date')}`,
-    )
+the leader and of this computer must agree within a minute.`)
+    .examples('holdfast machine reset-date')
     .clientAction(async ({ client, format }) => {
       await client.registry.resetMachineDate();
       printResult(format, { reset: true }, 'OK');

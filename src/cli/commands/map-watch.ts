@@ -2,9 +2,8 @@
 import type { Command } from 'commander';
 import { printable } from '../../base/index.ts';
 import type { MapEvent } from '../../client/index.ts';
-import { numberOption, withClient, limitOption } from '../context.ts';
+import { numberOption, withClient, limitOption, type HoldfastCommand } from '../context.ts';
 import { usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { printJson, printLine, valueForPeople, type Format, bytesJson } from '../output.ts';
 import { printEvents } from '../streams/print-events.ts';
 
@@ -39,17 +38,14 @@ function whereToBegin(flags: WatchFlags): { from?: number; initial?: true } {
   return { from: numberOption('--from', flags.from) };
 }
 
-export function addMapWatch(map: Command): void {
+export function addMapWatch(map: HoldfastCommand): void {
   map
     .command('watch <map>')
     .description('print changes of a map as they are committed, until the map is dropped or Ctrl-C')
     .option('--initial', 'first print the existing entries, as of one revision')
     .option('--from <revision>', 'start at this revision instead of the next one')
     .option('--count <events>', 'stop after this many events')
-    .addHelpText(
-      'after',
-      examples('holdfast map watch flags --initial', 'holdfast map watch flags --from 120 -w json'),
-    )
+    .examples('holdfast map watch flags --initial', 'holdfast map watch flags --from 120 -w json')
     .action(async (name: string, flags: WatchFlags, command: Command) => {
       const begin = whereToBegin(flags);
       const count = limitOption('--count', flags.count);

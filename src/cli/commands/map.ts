@@ -7,7 +7,6 @@ import { messageOf } from '../../base/index.ts';
 import type { MapDetails } from '../../client/index.ts';
 import { type SessionFlag, sessionFlag, withClient, type HoldfastCommand } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { printRecord, printResult, writeValue } from '../output.ts';
 import { printList, RECORDS, type ListLayout } from '../streams/print-list.ts';
 import { readStdin } from '../streams/stdin.ts';
@@ -29,7 +28,7 @@ function addListAndCreate(map: HoldfastCommand): void {
     .command('list')
     .alias('ls')
     .description('list maps: name, options, and the revision that created them')
-    .addHelpText('after', examples('holdfast map list -w table'))
+    .examples('holdfast map list -w table')
     .clientAction(async ({ client, format }) => {
       await printList(format, await client.registry.maps(), MAPS);
     });
@@ -40,13 +39,10 @@ function addListAndCreate(map: HoldfastCommand): void {
       'create a persistent map, unless it exists already; print OK and its createRevision',
     )
     .option('--prune', 'remove each entry when the session that put it ends')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Programs create the maps that they open. A non-persistent map exists only while a program has it
-open, so this command creates only persistent maps.
-${examples('holdfast map create flags', 'holdfast map create workers --prune')}`,
-    )
+open, so this command creates only persistent maps.`)
+    .examples('holdfast map create flags', 'holdfast map create workers --prune')
     .clientAction(async ({ client, format }, name: string, flags: { prune?: true }) => {
       const options = { prune: flags.prune === true };
       const { createRevision } = await client.registry.map(name, options);
@@ -56,7 +52,7 @@ ${examples('holdfast map create flags', 'holdfast map create workers --prune')}`
   map
     .command('drop <map>')
     .description('remove a map with all its entries, even while programs have it open')
-    .addHelpText('after', examples('holdfast map drop flags'))
+    .examples('holdfast map drop flags')
     .clientAction(async ({ client, format }, name: string) => {
       await client.registry.rawMap(name).drop();
       printResult(format, { map: name, dropped: true }, 'OK');
@@ -67,7 +63,7 @@ function addGetAndEntries(map: HoldfastCommand): void {
   map
     .command('get <map> <key>')
     .description('print only the value; exit 1 when there is no such key')
-    .addHelpText('after', examples('holdfast map get flags new-checkout'))
+    .examples('holdfast map get flags new-checkout')
     .clientAction(async ({ client, format }, name: string, key: string) => {
       const record = await client.registry.rawMap(name).get(key);
       if (record === undefined) {
@@ -80,7 +76,7 @@ function addGetAndEntries(map: HoldfastCommand): void {
   map
     .command('entries <map>')
     .description('print every key and value, in key order, as of one revision')
-    .addHelpText('after', examples('holdfast map entries flags -w table'))
+    .examples('holdfast map entries flags -w table')
     .clientAction(async ({ client, format }, name: string) => {
       await printList(format, client.registry.rawMap(name).records(), RECORDS);
     });
@@ -106,14 +102,11 @@ function addPutAndRemove(map: HoldfastCommand): void {
     .description('put a JSON value ("-" reads it from stdin), and print OK and the new revision')
     .option('--raw', 'store the value unchanged, even if it is not JSON')
     .option('--session <id>', 'act as this session; maps created with --prune require one')
-    .addHelpText(
-      'after',
-      `
-Only programs know a map's schema: a program ignores values that do not match its schema.
-${examples(
-  `holdfast map put flags new-checkout '{"enabled":true}'`,
-  'holdfast map put flags banner - < banner.json',
-)}`,
+    .notes(`
+Only programs know a map's schema: a program ignores values that do not match its schema.`)
+    .examples(
+      `holdfast map put flags new-checkout '{"enabled":true}'`,
+      'holdfast map put flags banner - < banner.json',
     )
     .action(async (name: string, key: string, given: string, flags: PutFlags, command: Command) => {
       const value = given === '-' ? await readStdin() : given;
@@ -129,7 +122,7 @@ ${examples(
     .alias('delete')
     .description('remove a key, if it exists')
     .option('--session <id>', 'act as this session')
-    .addHelpText('after', examples('holdfast map remove flags new-checkout'))
+    .examples('holdfast map remove flags new-checkout')
     .clientAction(async ({ client, format }, name: string, key: string, flags: SessionFlag) => {
       const removed = await client.registry.rawMap(name).remove(key, sessionFlag(flags));
       printResult(format, { map: name, key, removed }, removed ? 'OK' : 'OK (it was not there)');

@@ -1,24 +1,20 @@
 /** The command page: the live page of a cluster with a secret, on this machine. */
 import { once } from 'node:events';
 import type { Command } from 'commander';
-import { clientTarget, numberOption, withClient } from '../context.ts';
+import { clientTarget, numberOption, withClient, type HoldfastCommand } from '../context.ts';
 import { CHECK_NODES, rejected, usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { printResult } from '../output.ts';
 
-export function addPageCommand(program: Command): void {
+export function addPageCommand(program: HoldfastCommand): void {
   program
     .command('page')
     .description('serve the live page of a service, or of a cluster with a secret, on 127.0.0.1')
     .option('--port <number>', 'port to listen on', '7480')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 The address that it prints has a random token. Whoever knows it can use the page from this machine
 with your permissions, until you end the command.
-Nodes whose option http turns HTTP or the page off do not serve it.
-${examples('holdfast page --secret-file secret.txt --endpoints 10.0.0.1:7400')}`,
-    )
+Nodes whose option http turns HTTP or the page off do not serve it.`)
+    .examples('holdfast page --secret-file secret.txt --endpoints 10.0.0.1:7400')
     .action(async (flags: { readonly port: string }, command: Command) => {
       const port = numberOption('--port', flags.port);
       const { format, target } = await clientTarget(command);

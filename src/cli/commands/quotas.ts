@@ -3,7 +3,6 @@ import type { Command } from 'commander';
 import type { QuotaDetails, QuotaLimits } from '../../client/index.ts';
 import { numberOption, withClient, type HoldfastCommand } from '../context.ts';
 import { usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { printJson, printText, table, type Row, printResult } from '../output.ts';
 
 interface SetFlags {
@@ -17,13 +16,10 @@ function addSet(quota: HoldfastCommand): void {
     .description('set a quota on the keys that begin with PREFIX, for all users')
     .option('--keys <count>', 'maximum number of keys')
     .option('--bytes <count>', 'maximum total size of the keys and their values')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Writes that would exceed the quota are rejected with state-full; deletes still work. '' stands for
-all keys. Maps and tables are not counted.
-${examples('holdfast quota set billing/ --keys 10000 --bytes 50000000')}`,
-    )
+all keys. Maps and tables are not counted.`)
+    .examples('holdfast quota set billing/ --keys 10000 --bytes 50000000')
     .action(async (prefix: string, flags: SetFlags, command: Command) => {
       const { keys, bytes } = flags;
       if (keys === undefined && bytes === undefined) {
@@ -53,7 +49,7 @@ export function addQuotaCommands(program: HoldfastCommand): void {
   quota
     .command('remove <prefix>')
     .description('remove a quota')
-    .addHelpText('after', examples('holdfast quota remove billing/'))
+    .examples('holdfast quota remove billing/')
     .clientAction(async ({ client, format }, prefix: string) => {
       await client.registry.access.removeQuota(prefix);
       printResult(format, { prefix, change: 'removed' }, 'OK');
@@ -61,7 +57,7 @@ export function addQuotaCommands(program: HoldfastCommand): void {
   quota
     .command('list')
     .description('list the quotas that you may see, with their current usage')
-    .addHelpText('after', examples('holdfast quota list'))
+    .examples('holdfast quota list')
     .clientAction(async ({ client, format }) => {
       const quotas = await client.registry.access.quotas();
       if (format === 'json') printJson(quotas);

@@ -10,10 +10,9 @@ import {
   isRecoveryCutOff,
   recoveryPaths,
 } from '../../log-store/data-directory.ts';
-import { clientTarget, clusterNameOf, globalFormat } from '../context.ts';
+import { clientTarget, clusterNameOf, globalFormat, type HoldfastCommand } from '../context.ts';
 import { removeLockFiles, whileLocked, type StillLocked } from '../../log-store/lock/data-lock.ts';
 import { usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { loadForRecovery } from '../machines/machines-file.ts';
 import { printJson, printLine, type Format } from '../output.ts';
 import {
@@ -37,7 +36,7 @@ interface RecoverFlags {
   readonly verbose?: boolean;
 }
 
-export function addRecoverCommand(program: Command): void {
+export function addRecoverCommand(program: HoldfastCommand): void {
   program
     .command('recover')
     .description(
@@ -60,9 +59,7 @@ export function addRecoverCommand(program: Command): void {
     .option('--machines <file>', 'the state machines that the nodes were started with; see serve')
     .option('--skip-entry <tokens>', 'skip a log entry that cannot be applied; see serve')
     .option('--verbose', "print each entry's token for --skip-entry before the entry is applied")
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Use this only when a majority of the nodes cannot come back. Writes that no surviving node received
 are lost, though they may have been acknowledged. Stop all nodes of the old cluster first.
 
@@ -85,13 +82,12 @@ holdfast.before-recovery. Without a writable parent, the backup is there too: ho
 
 Replicas keep running instead: give --discover in place of --data, and with TLS their own
 certificate. HOLDFAST_CLUSTER can give their name. The command prints what would be lost. With
---abandon, the replica with the most up-to-date log begins the new cluster, and all others join it.
-${examples(
-  'holdfast recover --data data/a data/b',
-  'holdfast recover --data data/b --abandon 5d41402abc4b2a76b9719d911017c592-7d793037',
-  'holdfast serve --id b --listen 10.0.0.2:7400 --data data/b --secret-file secret.txt',
-  'holdfast recover --discover dns:app-replicas:7400',
-)}`,
+--abandon, the replica with the most up-to-date log begins the new cluster, and all others join it.`)
+    .examples(
+      'holdfast recover --data data/a data/b',
+      'holdfast recover --data data/b --abandon 5d41402abc4b2a76b9719d911017c592-7d793037',
+      'holdfast serve --id b --listen 10.0.0.2:7400 --data data/b --secret-file secret.txt',
+      'holdfast recover --discover dns:app-replicas:7400',
     )
     .configureHelp({ showGlobalOptions: false })
     .action((flags: RecoverFlags, command: Command) =>

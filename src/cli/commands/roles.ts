@@ -2,7 +2,6 @@
 import type { Command } from 'commander';
 import type { RoleDetails, UserDetails } from '../../client/index.ts';
 import { withClient, type HoldfastCommand } from '../context.ts';
-import { examples } from '../help.ts';
 import { printJson, printText, table, type Row, printResult } from '../output.ts';
 import {
   ANONYMOUS_LABEL,
@@ -34,15 +33,12 @@ function addRights(role: HoldfastCommand): void {
         'the kind of resource that PREFIX names: keys, maps, tables, machines or queues',
       )
       .option('--key', 'treat PREFIX as an exact name')
-      .addHelpText(
-        'after',
-        `${RIGHTS}
-${examples(
-  `holdfast role ${name} billing readwrite billing/`,
-  `holdfast role ${name} billing read prices --kind maps --key`,
-  `holdfast role ${name} billing write mails --kind queues --key`,
-  `holdfast role ${name} ops operate`,
-)}`,
+      .notes(RIGHTS)
+      .examples(
+        `holdfast role ${name} billing readwrite billing/`,
+        `holdfast role ${name} billing read prices --kind maps --key`,
+        `holdfast role ${name} billing write mails --kind queues --key`,
+        `holdfast role ${name} ops operate`,
       )
       .action(
         async (
@@ -71,7 +67,7 @@ export function addRoleCommands(program: HoldfastCommand): void {
       '--audit-reads',
       "also record reads by the role's users in the audit log (`serve --audit`)",
     )
-    .addHelpText('after', examples('holdfast role add billing'))
+    .examples('holdfast role add billing')
     .action(async (name: string, flags: { auditReads?: boolean }, command: Command) => {
       checkNewName('role', name);
       const auditsReads = flags.auditReads === true;
@@ -84,7 +80,7 @@ export function addRoleCommands(program: HoldfastCommand): void {
   role
     .command('remove <role>')
     .description('delete a role, and revoke it from all users')
-    .addHelpText('after', examples('holdfast role remove billing'))
+    .examples('holdfast role remove billing')
     .clientAction(async ({ client, format }, name: string) => {
       await client.registry.access.removeRole(name);
       printResult(format, { role: name, change: 'removed' }, 'OK');
@@ -92,7 +88,7 @@ export function addRoleCommands(program: HoldfastCommand): void {
   role
     .command('list')
     .description('list roles with their permissions and users')
-    .addHelpText('after', examples('holdfast role list'))
+    .examples('holdfast role list')
     .clientAction(async ({ client, format }) => {
       const { access } = client.registry;
       const [roles, users, { guestRoles }] = await Promise.all([

@@ -16,6 +16,7 @@ import { listenForStop, type StopRequest } from '../stop-request.ts';
 import { checkDataAreInside, checkHasData, loadDriver, type DurableKind } from '../store-choice.ts';
 import { errorWithFileNames, tlsFiles, withFileNames } from '../logins/tls-files.ts';
 import { tuneCollector } from '../v8-options.ts';
+import type { HoldfastCommand } from '../context.ts';
 
 const SERVE_HELP = `
 Each flag can also be set by an environment variable, or a line of the --config file: --log-level
@@ -63,9 +64,9 @@ ${examples(
   'holdfast serve --discover dns:holdfast.prod.svc:7400 --data /data',
 )}`;
 
-export function addServeCommand(program: Command): void {
+export function addServeCommand(program: HoldfastCommand): void {
   withServeFlags(program.command('serve').description('run one node of a cluster in this process'))
-    .addHelpText('after', SERVE_HELP)
+    .notes(SERVE_HELP)
     .configureHelp({ showGlobalOptions: false })
     .action(async (_flags: object, command: Command) => {
       const stopRequest = listenForStop();

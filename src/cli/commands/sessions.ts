@@ -4,7 +4,6 @@ import { HoldfastError } from '../../base/index.ts';
 import type { Registry, SessionDetails, SessionWithKeys, Timeline } from '../../client/index.ts';
 import { numberOption, ttlOption, withClient, type HoldfastCommand } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { AT, dateText, findPointInTime, noteUnknown, type PointInTime } from '../point-in-time.ts';
 import { printJson, printResult, type Row, bytesJson } from '../output.ts';
 import { layoutOf, printList, type ListLayout } from '../streams/print-list.ts';
@@ -97,13 +96,10 @@ function addList(session: HoldfastCommand): void {
     .command('list')
     .description('list open sessions: id, TTL, client, host, pid, label')
     .option(...AT)
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 KEYS in -w table is the number of keys that are deleted when the session ends. Each lock that the
-session holds or waits for counts as one.
-${examples('holdfast session list -w table', 'holdfast session list --at 03:12')}`,
-    )
+session holds or waits for counts as one.`)
+    .examples('holdfast session list -w table', 'holdfast session list --at 03:12')
     .clientAction(async ({ client, format }, flags: { at?: string }) => {
       const pointInTime = await findPointInTime(client.registry, flags.at);
       const { revision = 0 } = pointInTime ?? {};
@@ -141,7 +137,7 @@ function addShow(session: HoldfastCommand): void {
     .description(
       'show an open session: its remaining TTL, and the keys that are deleted when it ends',
     )
-    .addHelpText('after', examples('holdfast session show 7', 'holdfast session show 7 -w json'))
+    .examples('holdfast session show 7', 'holdfast session show 7 -w json')
     .action(async (id: string, _flags: unknown, command: Command) => {
       const wanted = numberOption('session id', id);
       await withClient(command, async ({ client, format }) => {
@@ -161,7 +157,7 @@ function addOpen(session: HoldfastCommand): void {
     .option('--ttl <duration>', 'time until the session expires; it is not renewed', '1m')
     .option('--label <text>', 'shown by `holdfast session list`')
     .option('--trap-exits', 'when a linked entry ends, notify the session instead of closing it')
-    .addHelpText('after', examples('id=$(holdfast session open --ttl 10m --trap-exits)'))
+    .examples('id=$(holdfast session open --ttl 10m --trap-exits)')
     .action(async (flags: OpenFlags, command: Command) => {
       const { label, trapExits = false } = flags;
       const ttl = ttlOption(flags.ttl);
@@ -180,13 +176,7 @@ function addClose(session: HoldfastCommand): void {
     .description('end sessions: their locks are released and their ephemeral keys removed')
     .option('--client <name>', 'close all sessions of this client, named as in `session list`')
     .option('--host <name>', 'close all sessions of clients on this host')
-    .addHelpText(
-      'after',
-      examples(
-        'holdfast session close 7',
-        'holdfast session close --client worker.js --host web-3',
-      ),
-    )
+    .examples('holdfast session close 7', 'holdfast session close --client worker.js --host web-3')
     .action(async (id: string | undefined, filter: ClientFilter, command: Command) => {
       if (id === undefined) return await closeAll(filter, command);
       if (filter.client !== undefined || filter.host !== undefined) {

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { ageText, MIB, yieldedText } from '../../base/index.ts';
 import type { BackupReport, EtcdImport, RestoredBackup } from '../../index.ts';
 import { globalFormat, type HoldfastCommand } from '../context.ts';
-import { BACKUP_FORMS, examples } from '../help.ts';
+import { BACKUP_FORMS } from '../help.ts';
 import {
   printJson,
   printLine,
@@ -31,20 +31,17 @@ function addSave(snapshot: HoldfastCommand): void {
     .option('--force', 'overwrite the file if it exists')
     .option('--local', "back up one node's local state; works without a quorum")
     .option('--allow-diverged', 'accept a node on which a state machine has diverged')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 The backup comes from the first node in --endpoints that responds. Without --local it holds
 everything acknowledged before it began. With --local the last writes may be missing. A node that
 has not heard from a leader since its restart rejects --local if its log has writes after its last
 snapshot, because it does not know which of them are committed: see holdfast recover.
 
 The file is called FILE.part until it is complete. With "-" the backup goes to stdout: check the
-exit code too, because the partial output of a failed save looks like the start of a valid backup.
-${examples(
-  'holdfast snapshot save monday.hfb --endpoints 10.0.0.2:7400',
-  'set -o pipefail; holdfast snapshot save - | gzip > monday.hfb.gz',
-)}`,
+exit code too, because the partial output of a failed save looks like the start of a valid backup.`)
+    .examples(
+      'holdfast snapshot save monday.hfb --endpoints 10.0.0.2:7400',
+      'set -o pipefail; holdfast snapshot save - | gzip > monday.hfb.gz',
     )
     .clientAction(async ({ client, format }, file: string, flags: SaveFlags) => {
       const toStdout = isStandard('stdout', file);
@@ -111,15 +108,12 @@ function addStatus(snapshot: HoldfastCommand): void {
   snapshot
     .command('status <file>')
     .description('check a backup and describe its contents; "-" reads it from stdin')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Reads the whole file and checks the checksums of its parts, the SHA-256 over everything, and the
 state itself. If the file is damaged, it prints the location and exits with 1. The file may be
 compressed with gzip.
-${BACKUP_FORMS}
-${examples('holdfast snapshot status monday.hfb -w table')}`,
-    )
+${BACKUP_FORMS}`)
+    .examples('holdfast snapshot status monday.hfb -w table')
     .action(async (file: string, _flags: object, command: Command) => {
       const format = globalFormat(command);
       const { checkBackup } = await import('../../client/backup/backup-file.ts');
@@ -140,7 +134,7 @@ function addList(snapshot: HoldfastCommand): void {
   snapshot
     .command('list [address]')
     .description('list automatic backups, the newest first (default address: HOLDFAST_BACKUPS)')
-    .addHelpText('after', examples('holdfast snapshot list s3://bucket/shop'))
+    .examples('holdfast snapshot list s3://bucket/shop')
     .action(async (given: string | undefined, _flags: object, command: Command) => {
       const { addressOf } = await import('../recovery/stored-backups.ts');
       const { catalogAt } = await import('../../embed/find-backup.ts');
@@ -163,17 +157,14 @@ function addRevert(snapshot: HoldfastCommand): void {
   snapshot
     .command('revert <backup>')
     .description('make a stopped service begin from a backup that may lack acknowledged writes')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 An automatic backup becomes the newest at its own address, and any other file in HOLDFAST_BACKUPS.
 It is copied, and no file is deleted. At their next start, replicas and services give up the data
 on their disks.
-${BACKUP_FORMS}
-${examples(
-  'holdfast snapshot revert s3://bucket/shop',
-  'holdfast snapshot revert s3://bucket/shop/20300131T020000Z-4-17-52.hfb.gz',
-)}`,
+${BACKUP_FORMS}`)
+    .examples(
+      'holdfast snapshot revert s3://bucket/shop',
+      'holdfast snapshot revert s3://bucket/shop/20300131T020000Z-4-17-52.hfb.gz',
     )
     .action(async (given: string, _flags: object, command: Command) => {
       const { revertTo } = await import('../recovery/stored-backups.ts');
@@ -237,9 +228,7 @@ function addRestore(snapshot: HoldfastCommand): void {
       '--passwords <file>',
       'for an etcd snapshot: a JSON file that maps users to their passwords',
     )
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Run this once for every node, with the same file and options; then start them all with the same
 --peers. "-" reads the backup from stdin. It may be compressed with gzip. The new cluster has a new
 id, so no node of the old one can join it. Keys keep the TTL they had left at the time of the
@@ -252,12 +241,11 @@ backup, so that none is ever issued twice.
 The file may also be a snapshot of etcd 3.4 to 3.6, from "etcdctl snapshot save". Keys keep their
 revisions and versions; leases, users and roles are restored too. etcd's password hashes cannot be
 used, so users log in by their certificates, or with the passwords in --passwords.
-${BACKUP_FORMS}
-${examples(
-  'P=a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400',
-  'holdfast snapshot restore monday.hfb --id a --peers $P --data data/a',
-  'holdfast serve --id a --listen 10.0.0.1:7400 --peers $P --data data/a --secret-file secret.txt',
-)}`,
+${BACKUP_FORMS}`)
+    .examples(
+      'P=a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400',
+      'holdfast snapshot restore monday.hfb --id a --peers $P --data data/a',
+      'holdfast serve --id a --listen 10.0.0.1:7400 --peers $P --data data/a --secret-file secret.txt',
     )
     .configureHelp({ showGlobalOptions: false })
     .action(async (file: string, flags: RestoreFlags, command: Command) => {

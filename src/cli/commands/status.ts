@@ -10,9 +10,8 @@ import {
 import type { EndpointStatus, StatusReport } from '../../client/index.ts';
 import { recoveryNote } from '../../system/index.ts';
 import { isSpare, checkNoneMissing, checkAnyResponded } from '../status/cluster-status.ts';
-import { clientTarget, durationOption, loginTarget } from '../context.ts';
+import { clientTarget, durationOption, loginTarget, type HoldfastCommand } from '../context.ts';
 import { rejected } from '../exit.ts';
-import { examples } from '../help.ts';
 import { machineNote } from '../machines/machine-notes.ts';
 import { printJson, printText, table, type Row } from '../output.ts';
 import { clusterConflictIn, hasLeader, isReady, missingIn } from '../status/status-rows.ts';
@@ -269,15 +268,13 @@ async function statusTarget(command: Command): ReturnType<typeof clientTarget> {
   }
 }
 
-export function addStatusCommand(program: Command): void {
+export function addStatusCommand(program: HoldfastCommand): void {
   program
     .command('status')
     .option('--all', 'show every member and spare replica, not only the nodes in --endpoints')
     .option('--wait <duration>', 'wait until each node is ready; exit 1 if that takes longer')
     .description('show the status of each node in --endpoints, or with --all of every member')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 A cluster that has just started gets up to 3 s to elect its first leader. Exit code: 0 when the
 cluster works, 1 when no node knows a leader; with --all also 4 when a member is missing, or
 belongs to another cluster. Without --all, nodes of different clusters cause a warning.
@@ -286,9 +283,8 @@ A node is ready when it is eligible to lead and has applied all committed entrie
 before you stop the next node. With --wait the exit code is 0 or 1.
 
 Replicas also show their zone, whether they are a voter, a standby or a spare, and what they wait
-for before they are ready.
-${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
-    )
+for before they are ready.`)
+    .examples('holdfast status --all -w table', 'holdfast status --wait 10m')
     .action(async ({ all = false, wait }: StatusFlags, command: Command) => {
       const { format, discover, target } = await statusTarget(command);
       const statuses =

@@ -13,7 +13,6 @@ import {
   type HoldfastCommand,
 } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import {
   type Format,
   printJson,
@@ -56,7 +55,7 @@ function addList(table: HoldfastCommand): void {
     .command('list')
     .alias('ls')
     .description('list open tables: name, linked session, and the revision that opened it')
-    .addHelpText('after', examples('holdfast table list -w table'))
+    .examples('holdfast table list -w table')
     .clientAction(async ({ client, format }) => {
       await printList(format, await client.registry.tables(), TABLES);
     });
@@ -68,7 +67,7 @@ function addOpenAndDrop(table: HoldfastCommand): void {
     .description('open a table, unless it is open already')
     .option('--session <id>', 'act as this session')
     .option('--link', 'drop the table when the session given by --session ends')
-    .addHelpText('after', examples('holdfast table open workers'))
+    .examples('holdfast table open workers')
     .action(async (name: string, flags: SessionFlag & { link?: true }, command: Command) => {
       const link = flags.link === true;
       if (link && flags.session === undefined) {
@@ -84,7 +83,7 @@ function addOpenAndDrop(table: HoldfastCommand): void {
     .command('drop <table>')
     .description('drop a table with all its entries')
     .option('--session <id>', 'act as this session')
-    .addHelpText('after', examples('holdfast table drop workers'))
+    .examples('holdfast table drop workers')
     .clientAction(async ({ client, format }, name: string, flags: SessionFlag) => {
       const handle = await opened(client.registry, name);
       await handle.drop(sessionFlag(flags));
@@ -117,13 +116,10 @@ function addStore(table: HoldfastCommand): void {
     .option('--connect <type>', `connect the entry in the same step: ${TYPES}`)
     .option('--peer <id>', 'the session to connect the entry to')
     .option('--session <id>', 'act as this session')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 A value of "-" is read from stdin. Prints OK and the revision of the new entry, and with
---connect also the id of the connection.
-${examples('holdfast table store workers 7 10.0.0.7:80 --connect link --peer 12')}`,
-    )
+--connect also the id of the connection.`)
+    .examples('holdfast table store workers 7 10.0.0.7:80 --connect link --peer 12')
     .action(
       async (name: string, key: string, value: string, flags: StoreFlags, command: Command) => {
         const edge = connectFlag(flags);
@@ -152,7 +148,7 @@ function addReads(table: HoldfastCommand): void {
   table
     .command('find <table> <key>')
     .description('print only the value of an entry; exit 1 when there is none')
-    .addHelpText('after', examples('address=$(holdfast table find workers 7)'))
+    .examples('address=$(holdfast table find workers 7)')
     .clientAction(async ({ client, format }, name: string, key: string) => {
       const handle = await opened(client.registry, name);
       const record = await handle.find(key);
@@ -166,7 +162,7 @@ function addReads(table: HoldfastCommand): void {
   table
     .command('entries <table> [prefix]')
     .description('print the entries in key order, as of one revision')
-    .addHelpText('after', examples('holdfast table entries workers -w table'))
+    .examples('holdfast table entries workers -w table')
     .clientAction(async ({ client, format }, name: string, prefix: string | undefined) => {
       const handle = await opened(client.registry, name);
       const records = handle.entries(prefix === undefined ? {} : { prefix });
@@ -179,7 +175,7 @@ function addErase(table: HoldfastCommand): void {
     .command('erase <table> <key>')
     .description('remove an entry, if there is one; sessions connected to it are notified')
     .option('--session <id>', 'act as this session, which the notices then name')
-    .addHelpText('after', examples('holdfast table erase workers 7'))
+    .examples('holdfast table erase workers 7')
     .clientAction(async ({ client, format }, name: string, key: string, flags: SessionFlag) => {
       const handle = await opened(client.registry, name);
       await handle.erase(key, sessionFlag(flags));
@@ -193,14 +189,11 @@ function addEdges(table: HoldfastCommand): void {
     .description(
       "connect a session to an entry by a link or monitor (an edge), and print the edge's id",
     )
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 link: when the session ends, the entry is removed; when the entry ends, the session is closed, or
 notified if it traps exits. backward_link: only the first of these rules. forward_link: only the
-second. monitor: the session is notified when the entry ends. See \`holdfast table notices\`.
-${examples('holdfast table connect workers monitor 12 7')}`,
-    )
+second. monitor: the session is notified when the entry ends. See \`holdfast table notices\`.`)
+    .examples('holdfast table connect workers monitor 12 7')
     .action(
       async (name: string, type: string, peer: string, key: string, _f: object, c: Command) => {
         const session = numberOption('peer', peer);
@@ -214,12 +207,9 @@ ${examples('holdfast table connect workers monitor 12 7')}`,
   table
     .command('disconnect <table> <peer> <key> [connection]')
     .description('remove one edge between a session and an entry, or all of them, and print them')
-    .addHelpText(
-      'after',
-      examples(
-        'holdfast table disconnect workers 12 7 345',
-        'holdfast table disconnect workers 12 7',
-      ),
+    .examples(
+      'holdfast table disconnect workers 12 7 345',
+      'holdfast table disconnect workers 12 7',
     )
     .action(
       async (
@@ -252,13 +242,10 @@ function addNotices(table: HoldfastCommand): void {
     )
     .requiredOption('--session <id>', 'the session whose notices to print')
     .option('--count <notices>', 'stop after this many notices')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Printed notices are acknowledged, and the cluster deletes them. A line has the table, the key, exit
-or down, the reason, and the edge's id.
-${examples('holdfast table notices --session 12', 'holdfast table notices --session 12 -w json')}`,
-    )
+or down, the reason, and the edge's id.`)
+    .examples('holdfast table notices --session 12', 'holdfast table notices --session 12 -w json')
     .action(async (flags: { session: string; count?: string }, command: Command) => {
       const session = numberOption('--session', flags.session);
       const count = limitOption('--count', flags.count);

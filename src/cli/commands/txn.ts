@@ -3,9 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import type { Command } from 'commander';
 import { printable } from '../../base/index.ts';
 import type { Operation, Registry, RegistryRecord, Transaction } from '../../client/index.ts';
-import { numberOption, sessionFlag, withClient } from '../context.ts';
+import { numberOption, sessionFlag, withClient, type HoldfastCommand } from '../context.ts';
 import { EXIT, ExitError, rejected, usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import {
   type Format,
   printJson,
@@ -46,12 +45,12 @@ async function pipedStatements(): Promise<readonly string[]> {
   throw usageError(`line ${damaged + 1} is not UTF-8: save the statements in UTF-8 or UTF-16`);
 }
 
-function addTxn(program: Command): void {
+function addTxn(program: HoldfastCommand): void {
   program
     .command('txn [statements...]')
     .description('run a transaction: compare keys, then change several of them atomically')
     .option('--session <id>', 'act as this session')
-    .addHelpText('after', TXN_HELP)
+    .notes(TXN_HELP)
     .action(async (given: string[], options: { session?: string }, command: Command) => {
       const statements = given.length > 0 ? given : await pipedStatements();
       const { parseTxn } = await import('../txn-syntax.ts');
@@ -130,7 +129,7 @@ function keyAndValue(record: RegistryRecord): string {
   return `${printable(record.key)}\t${valueForPeople(record.value)}`;
 }
 
-function addCas(program: Command): void {
+function addCas(program: HoldfastCommand): void {
   program
     .command('cas <key> <old> <new>')
     .description(
@@ -138,7 +137,7 @@ function addCas(program: Command): void {
         'revision; otherwise exit 1',
     )
     .option('--keep-ttl', "keep the key's TTL, which is otherwise removed")
-    .addHelpText('after', examples('holdfast cas config/rate 100 200'))
+    .examples('holdfast cas config/rate 100 200')
     .action(async (key: string, old: string, value: string, flags, command: Command) => {
       const terms = { keepTtl: flags.keepTtl === true };
       await withClient(command, async ({ client, format }) => {
@@ -152,11 +151,11 @@ function addCas(program: Command): void {
     });
 }
 
-function addCompact(program: Command): void {
+function addCompact(program: HoldfastCommand): void {
   program
     .command('compact <revision>')
     .description('delete the history before this revision')
-    .addHelpText('after', examples('holdfast compact 1200'))
+    .examples('holdfast compact 1200')
     .action(async (text: string, _, command: Command) => {
       const revision = numberOption('compact', text);
       await withClient(command, async ({ client, format }) => {
@@ -166,7 +165,7 @@ function addCompact(program: Command): void {
     });
 }
 
-export function addTxnCommands(program: Command): void {
+export function addTxnCommands(program: HoldfastCommand): void {
   addTxn(program);
   addCas(program);
   addCompact(program);

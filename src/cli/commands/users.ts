@@ -9,7 +9,6 @@ import type {
 } from '../../client/index.ts';
 import { durationOption, numberOption, withClient, type HoldfastCommand } from '../context.ts';
 import { usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { dateText } from '../point-in-time.ts';
 import { printJson, printResult, printText, table, type Row } from '../output.ts';
 import { expectingNewPassword, readNewPassword } from '../logins/passwords.ts';
@@ -51,7 +50,7 @@ interface LimitFlags {
   readonly writesPerSecond?: string;
 }
 
-function withLimits(command: Command): Command {
+function withLimits(command: HoldfastCommand): HoldfastCommand {
   return command
     .option(
       '--max-sessions <count>',
@@ -83,14 +82,11 @@ function addAdd(user: HoldfastCommand): void {
     .addOption(newPasswordFile())
     .option('--certificate <name>', 'log in by a certificate with this name (CN, DNS or URI)')
     .option('--no-password', 'log in with a token or certificate only')
-    .addHelpText(
-      'after',
-      `${WHOSE}
-${examples(
-  'holdfast user add ops --role root',
-  'holdfast user add ada --role billing --password-file - --user ops --password-file ops.txt',
-  'holdfast user add web --role billing --certificate web.example.com',
-)}`,
+    .notes(WHOSE)
+    .examples(
+      'holdfast user add ops --role root',
+      'holdfast user add ada --role billing --password-file - --user ops --password-file ops.txt',
+      'holdfast user add web --role billing --certificate web.example.com',
     )
     .action(async (name: string, flags: AddFlags, command: Command) => {
       const { role: roles = [], certificate, password } = flags;
@@ -119,12 +115,9 @@ ${examples(
 function addLimit(user: HoldfastCommand): void {
   withLimits(user.command('limit <name>'))
     .description("change a user's session limit or write rate limit; the other is unchanged")
-    .addHelpText(
-      'after',
-      examples(
-        'holdfast user limit ada --max-sessions 20 --writes-per-second 500',
-        'holdfast user limit ada --max-sessions none',
-      ),
+    .examples(
+      'holdfast user limit ada --max-sessions 20 --writes-per-second 500',
+      'holdfast user limit ada --max-sessions none',
     )
     .action(async (name: string, flags: LimitFlags, command: Command) => {
       const limits = limitsIn(flags);
@@ -147,7 +140,8 @@ function addLogins(user: HoldfastCommand): void {
     .command('password <name>')
     .description('set or replace a password, your own or that of another user')
     .addOption(newPasswordFile())
-    .addHelpText('after', `${WHOSE}\n${examples('holdfast user password ada --user ada')}`)
+    .notes(WHOSE)
+    .examples('holdfast user password ada --user ada')
     .action(async (name: string, flags: PasswordFlag, command: Command) => {
       await expectingNewPassword(flags.newPasswordFile, () =>
         withClient(command, async ({ client, format }) => {
@@ -163,7 +157,7 @@ function addLogins(user: HoldfastCommand): void {
       '--expires <duration>',
       'lifetime of the token, such as 30d; by default it never expires',
     )
-    .addHelpText('after', examples('holdfast user token reports --expires 30d > reports.token'))
+    .examples('holdfast user token reports --expires 30d > reports.token')
     .action(async (name: string, { expires }: { expires?: string }, command: Command) => {
       const ends = expires === undefined ? {} : { expires: durationOption('--expires', expires) };
       await withClient(command, async ({ client, format }) => {
@@ -176,12 +170,9 @@ function addLogins(user: HoldfastCommand): void {
     .description(
       'authenticate clients as this user if their certificate has this name (CN, DNS or URI)',
     )
-    .addHelpText(
-      'after',
-      examples(
-        'holdfast user certificate ada ada.example.com',
-        'holdfast user certificate ada CN=ada',
-      ),
+    .examples(
+      'holdfast user certificate ada ada.example.com',
+      'holdfast user certificate ada CN=ada',
     )
     .clientAction(async ({ client, format }, name: string, certificate: string) => {
       await client.registry.access.addCertificate(name, certificate);
@@ -190,7 +181,7 @@ function addLogins(user: HoldfastCommand): void {
   user
     .command('remove-login <id>')
     .description('revoke one password, token or certificate; `user list` shows the ids')
-    .addHelpText('after', examples('holdfast user remove-login 17'))
+    .examples('holdfast user remove-login 17')
     .action(async (id: string, _flags: object, command: Command) => {
       const login = numberOption('<id> (see `holdfast user list`)', id);
       await withClient(command, async ({ client, format }) => {
@@ -209,7 +200,7 @@ function addRoles(user: HoldfastCommand): void {
     user
       .command(`${name} <user> <role>`)
       .description(description)
-      .addHelpText('after', examples(`holdfast user ${name} ada billing`))
+      .examples(`holdfast user ${name} ada billing`)
       .clientAction(async ({ client, format }, to: string, role: string) => {
         await client.registry.access[method](to, role);
         printResult(format, { user: to, role, change }, 'OK');
@@ -221,7 +212,7 @@ function addList(user: HoldfastCommand): void {
   user
     .command('list')
     .description('list users with their credentials and permissions')
-    .addHelpText('after', examples('holdfast user list'))
+    .examples('holdfast user list')
     .clientAction(async ({ client, format }) => {
       const { access } = client.registry;
       const [users, roles, { guestRoles }] = await Promise.all([
@@ -274,7 +265,7 @@ export function addUserCommands(program: HoldfastCommand): void {
   user
     .command('remove <name>')
     .description("remove a user; the user's sessions end within their TTL")
-    .addHelpText('after', examples('holdfast user remove ada'))
+    .examples('holdfast user remove ada')
     .clientAction(async ({ client, format }, name: string) => {
       await client.registry.access.removeUser(name);
       printResult(format, { user: name, change: 'removed' }, 'OK');

@@ -14,9 +14,8 @@ import type {
   VerifyOptions,
   VerifyProgress,
 } from '../../client/index.ts';
-import { durationOption, numberOption, withClient } from '../context.ts';
+import { durationOption, numberOption, withClient, type HoldfastCommand } from '../context.ts';
 import { EXIT, ExitError, rejected } from '../exit.ts';
-import { examples } from '../help.ts';
 import { printJson, printLine, printText, table, type Format, bytesJson } from '../output.ts';
 import { startProgress } from '../streams/progress.ts';
 
@@ -30,7 +29,7 @@ interface VerifyFlags {
   readonly values?: boolean;
 }
 
-export function addVerifyCommand(program: Command): void {
+export function addVerifyCommand(program: HoldfastCommand): void {
   program
     .command('verify')
     .description('compare all replicas at one log index; list nodes and keys that differ')
@@ -41,9 +40,7 @@ export function addVerifyCommand(program: Command): void {
     .option('--wait <duration>', 'how long nodes may take to read and hash their data', '1m')
     .option('--show <count>', 'maximum number of differing keys to print for each node', '100')
     .option('--values', 'also print both versions of each differing key and entry')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 Writes continue meanwhile. User-defined state machines are compared, too. The state that a majority
 of all voters hold counts as correct, even if the leader differs from it. A repair needs --from if
 there is no such majority, or if clients have got other results from a state machine than the
@@ -51,9 +48,8 @@ majority computed. A node in quarantine rejects clients, transfers leadership an
 inspection, until it is repaired or restarted.
 
 Exit codes: 0 all are equal, perhaps after a repair; 1 some differ; 3 nothing differs, but some
-node could not be compared.
-${examples('holdfast verify', 'holdfast verify --quick -w json', 'holdfast verify --repair')}`,
-    )
+node could not be compared.`)
+    .examples('holdfast verify', 'holdfast verify --quick -w json', 'holdfast verify --repair')
     .action(async (flags: VerifyFlags, command: Command) => {
       const options = {
         quick: flags.quick === true,

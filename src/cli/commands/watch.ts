@@ -5,9 +5,8 @@
 import type { Command } from 'commander';
 import { printable } from '../../base/index.ts';
 import type { Watch, WatchEvent, WatchOptions, WatchProgress } from '../../client/index.ts';
-import { numberOption, withClient, limitOption } from '../context.ts';
+import { numberOption, withClient, limitOption, type HoldfastCommand } from '../context.ts';
 import { usageError } from '../exit.ts';
-import { examples } from '../help.ts';
 import { printJson, printLine, recordJson, valueForPeople } from '../output.ts';
 import { printEvents } from '../streams/print-events.ts';
 import { choiceOption } from '../option-values.ts';
@@ -73,7 +72,7 @@ async function* withStart(watch: Watch<Item>): AsyncGenerator<Item> {
   yield* open;
 }
 
-export function addWatchCommand(program: Command): void {
+export function addWatchCommand(program: HoldfastCommand): void {
   program
     .command('watch [prefix]')
     .description('print changes under a prefix as they are committed; Ctrl-C stops')
@@ -86,17 +85,14 @@ export function addWatchCommand(program: Command): void {
     .option('--previous', 'also print the previous values')
     .option('--progress', 'also print the revision up to which all events were printed')
     .option('--count <lines>', 'stop after this many events and progress lines')
-    .addHelpText(
-      'after',
-      `
+    .notes(`
 A line has the revision, PUT or DELETE, the key, and the new value. To resume a watch, set --from to
 the revision after the last one printed; by default the history covers 10 minutes. With --progress a
-watch prints its starting revision, and its position after every 10,000 revisions without an event.
-${examples(
-  'holdfast watch config/',
-  'holdfast watch config/ --from 120 --progress -w json',
-  'holdfast watch --range users/a users/n --events delete --previous',
-)}`,
+watch prints its starting revision, and its position after every 10,000 revisions without an event.`)
+    .examples(
+      'holdfast watch config/',
+      'holdfast watch config/ --from 120 --progress -w json',
+      'holdfast watch --range users/a users/n --events delete --previous',
     )
     .action(async (prefix: string | undefined, flags: Flags, command: Command) => {
       const options = watchOptions(prefix, flags);

@@ -7,7 +7,7 @@ import { FLAG_NAMES, FLAGS } from '../../settings/table.ts';
  * Adds all flags of `serve`. The parser gets no defaults: they would look like typed flags, and
  * override the environment and the file.
  */
-export function withServeFlags(command: Command): Command {
+export function withServeFlags<Given extends Command>(command: Given): Given {
   command.option('--config <file>', 'file with settings, in YAML or JSON; or set HOLDFAST_CONFIG');
   for (const name of FLAG_NAMES) {
     const { flag, help } = FLAGS[name];

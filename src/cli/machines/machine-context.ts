@@ -3,12 +3,12 @@ import { Option, type Command } from 'commander';
 import type { Consistency } from '../../client/index.ts';
 import type { Page, PageRequest } from '../../client/machines/inspection.ts';
 import type { MachineInspector } from '../../client/machines/inspector.ts';
-import { withClient, type ClientSetup } from '../context.ts';
+import { withClient, type ClientSetup, type HoldfastCommand } from '../context.ts';
 import type { Format } from '../output.ts';
 
 const PAGE_ITEMS = 500;
 
-export function withConsistency(command: Command): Command {
+export function withConsistency(command: HoldfastCommand): HoldfastCommand {
   const help = 'local reads the state of one node in --endpoints';
   const option = new Option('--consistency <level>', help).choices(['linearizable', 'local']);
   return command.addOption(option.default('linearizable'));
