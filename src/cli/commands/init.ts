@@ -13,7 +13,8 @@ Start the replicas first: they wait until this command has run. It needs their s
 certificate. The cluster begins empty, or from the backup in their HOLDFAST_RESTORE.
 
 If a replica has a cluster already, the command changes nothing, and exits with 1. Run it by hand,
-and never in a deploy script: after the loss of all disks it would begin an empty cluster unnoticed.`)
+and never in a deploy script: after the loss of all disks it would begin an empty cluster
+unnoticed.`)
     .examples('holdfast init --discover dns:shop-replicas:7400 --cluster shop')
     .action(async (flags: { readonly cluster?: string }, command: Command) => {
       const { format, discover, target } = await clientTarget(command);

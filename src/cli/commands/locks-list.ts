@@ -262,7 +262,8 @@ function addLockBreak(program: HoldfastCommand): void {
     .requiredOption('--token <token>', "the holder's fencing token, as `holdfast locks` shows it")
     .requiredOption('--reason <text>', 'the reason, which watchers of the lock receive')
     .notes(`
-The holder is notified, but may still be working: only resources that check fencing tokens are safe.`)
+The holder is notified, but may still be working: only resources that check fencing tokens are
+safe.`)
     .examples("holdfast lock-break jobs/nightly --token 42 --reason 'host-7 hangs'")
     .action(async (name: string, flags: { token: string; reason: string }, command: Command) => {
       const token = numberOption('--token', flags.token);

@@ -82,7 +82,8 @@ holdfast.before-recovery. Without a writable parent, the backup is there too: ho
 
 Replicas keep running instead: give --discover in place of --data, and with TLS their own
 certificate. HOLDFAST_CLUSTER can give their name. The command prints what would be lost. With
---abandon, the replica with the most up-to-date log begins the new cluster, and all others join it.`)
+--abandon, the replica with the most up-to-date log begins the new cluster, and all others
+join it.`)
     .examples(
       'holdfast recover --data data/a data/b',
       'holdfast recover --data data/b --abandon 5d41402abc4b2a76b9719d911017c592-7d793037',

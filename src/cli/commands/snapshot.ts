@@ -245,7 +245,8 @@ ${BACKUP_FORMS}`)
     .examples(
       'P=a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400',
       'holdfast snapshot restore monday.hfb --id a --peers $P --data data/a',
-      'holdfast serve --id a --listen 10.0.0.1:7400 --peers $P --data data/a --secret-file secret.txt',
+      'holdfast serve --id a --listen 10.0.0.1:7400 --peers $P --data data/a ' +
+        '--secret-file secret.txt',
     )
     .configureHelp({ showGlobalOptions: false })
     .action(async (file: string, flags: RestoreFlags, command: Command) => {

@@ -88,7 +88,8 @@ export function addWatchCommand(program: HoldfastCommand): void {
     .notes(`
 A line has the revision, PUT or DELETE, the key, and the new value. To resume a watch, set --from to
 the revision after the last one printed; by default the history covers 10 minutes. With --progress a
-watch prints its starting revision, and its position after every 10,000 revisions without an event.`)
+watch prints its starting revision, and its position after every 10,000 revisions without an
+event.`)
     .examples(
       'holdfast watch config/',
       'holdfast watch config/ --from 120 --progress -w json',

@@ -1,6 +1,5 @@
 /** Checks that the ports of the development cluster are free before any node starts. */
 import { rejected } from '../exit.ts';
-import { listenError } from '../../protocol/index.ts';
 
 /**
  * Throws `address-in-use` if a port is taken. Waiting for the node to fail is not enough: meanwhile
@@ -8,6 +7,7 @@ import { listenError } from '../../protocol/index.ts';
  * look ready.
  */
 export async function checkPortsFree(endpoints: readonly string[]): Promise<void> {
+  const { listenError } = await import('../../protocol/index.ts');
   for (const endpoint of endpoints) {
     const reason = (await listenError(endpoint))?.message;
     if (reason === undefined) continue;

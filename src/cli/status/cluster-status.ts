@@ -2,7 +2,7 @@ import { FIRST_LEVEL, type ReplicaSummary } from '../../base/index.ts';
 import type { ConnectOptions, EndpointStatus, StatusReport } from '../../client/index.ts';
 import { CHECK_NODES, EXIT, ExitError, rejected } from '../exit.ts';
 
-/** Asks each of the endpoints, which may be none. The client is loaded only now: see `withClient`. */
+/** Asks each of the endpoints, which may be none. It loads the client lazily: see `withClient`. */
 export async function statusesAt(
   target: ConnectOptions,
   endpoints: readonly string[] = target.endpoints,

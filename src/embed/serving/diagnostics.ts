@@ -1,22 +1,23 @@
 /** Serves an operator's diagnostic requests about a node: see `Diagnostic`. */
 import { unreachable } from '../../base/index.ts';
 import type { NodeLogger, StateVerification } from '../../node/index.ts';
+import type { HttpNode } from '../../gateways/http/index.ts';
 import { formatMetrics } from '../../metrics/index.ts';
 import type { Diagnose, RunningServer } from '../../server/index.ts';
 import { cpuProfile } from './cpu-profile.ts';
 import { processReport } from './process-report.ts';
+import type { RenewableTls } from '../../transport/index.ts';
 import type { NodeSetup } from '../setup/setup.ts';
 import { shownConfiguration } from './configuration.ts';
 import { processMetrics } from './process-metrics.ts';
-import type { Listeners, ServedRegistry } from './served-registry.ts';
 
 const NOTHING_COMPARED: StateVerification = { index: 0, diverged: false, members: [] };
 
 /** @param started returns the node, once it takes part in its cluster */
 export function diagnosticsOf(
   setup: NodeSetup,
-  { tls, log }: Listeners,
-  started: () => ServedRegistry | undefined,
+  { tls, log }: { readonly tls: RenewableTls | undefined; readonly log: NodeLogger },
+  started: () => { readonly server: RunningServer; readonly view: HttpNode } | undefined,
 ): Diagnose {
   return async (asked) => {
     const { server, view } = started() ?? {};

@@ -22,7 +22,7 @@ import { startRegistry, type ServedRegistry } from '../../serving/served-registr
 import type { LocalSetup } from '../../setup/setup.ts';
 import { markUse, usesOf } from '../../setup/start-facts.ts';
 import type { BackendEvents, OpenBackend } from '../backend.ts';
-import { founderOf } from '../first-state.ts';
+import { storeWriterOf } from '../store-writer.ts';
 import { HolderLock } from './holder-lock.ts';
 import { obstacleTo } from './holder-socket.ts';
 import { backgroundEnvironment } from '../../service/lifetime.ts';
@@ -200,7 +200,7 @@ function startOf(
 ): LocalStart {
   const { path: place, setup } = local;
   const { server, start, command } = setup;
-  const owner = { ...founderOf(setup, backups, environment), place, seal: sealFileOf(place) };
+  const owner = { ...storeWriterOf(setup, backups, environment), place, seal: sealFileOf(place) };
   const advise = (advice: string, signal: AbortSignal) =>
     void serveAdvice(local, advice, signal).catch(() => undefined);
   const checkOrigin = (clusterId: string | undefined) =>

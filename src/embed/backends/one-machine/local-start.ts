@@ -9,7 +9,7 @@ import { NEEDS_REVERT, readStoredMember, WITHOUT_PEERS } from '../../../replica/
 import type { GateView, GateWait, LogPosition, Verdict } from '../../../replica/index.ts';
 import { checkNotAborted } from '../../../server/lifecycle/start-error.ts';
 import { onAbort } from '../../../system/index.ts';
-import { writeFirstState, type Founder } from '../first-state.ts';
+import { writeFirstState, type StoreWriter } from '../first-state.ts';
 import type { SealFile } from './seal-file.ts';
 
 /** A shorter downtime is a takeover, in which the cluster has not ceased to serve. */
@@ -23,7 +23,7 @@ const LACKS_BACKUP =
   'has its writes. Start that service on its disk. If that is lost for good, delete the files ' +
   '`owner-*.json` in HOLDFAST_BACKUPS to begin empty';
 
-interface LocalOptions extends Founder {
+interface LocalOptions extends StoreWriter {
   /** The data directory. */
   readonly place: string;
   readonly seal: SealFile;

@@ -20,7 +20,8 @@ import { serveRegistry } from '../../serving/served-registry.ts';
 import type { Listeners, ServedRegistry } from '../../serving/served-registry.ts';
 import type { OriginCheck } from '../../origin-check.ts';
 import type { ReplicaSetup } from '../../setup/setup.ts';
-import { writeFirstState, founderOf } from '../first-state.ts';
+import { writeFirstState } from '../first-state.ts';
+import { storeWriterOf } from '../store-writer.ts';
 import { replicaMetrics } from './replica-metrics.ts';
 import { memberView, spareView } from './replica-views.ts';
 
@@ -213,7 +214,7 @@ export class ReplicaProcess {
       await idle.release();
       await this.#writeOrigin();
     }
-    await idle.edit(edit, founderOf(setup, backups, environment));
+    await idle.edit(edit, storeWriterOf(setup, backups, environment));
   }
 
   #spareReport(): StatusReport {
@@ -308,7 +309,7 @@ export class ReplicaProcess {
   async #writeOrigin(): Promise<Origin> {
     const { setup, store, listeners, environment, origin } = this.#options;
     await origin.run();
-    const founder = founderOf(setup, listeners.backups, environment);
-    return await writeFirstState(store, founder, environment);
+    const writer = storeWriterOf(setup, listeners.backups, environment);
+    return await writeFirstState(store, writer, environment);
   }
 }
