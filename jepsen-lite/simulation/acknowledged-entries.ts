@@ -36,9 +36,9 @@ export function checkAcknowledged(
     violations.report('acknowledged-leader', `${text} to ${to}, ${why}`, [from, to]);
     return;
   }
-  // If the sender has moved to another term, its log may have changed since, so skip the
-  // comparison.
-  if (own.term !== term) return;
+  // If the sender or the leader has moved to another term, its log may have changed since, so skip
+  // the comparison.
+  if (own.term !== term || asked(to).term > term) return;
   const [mine, theirs] = [own.termAt(matchIndex), asked(to).termAt(matchIndex)];
   if (mine === undefined || theirs === undefined || mine === theirs) return;
   const why = `its own is of term ${mine}, that of the leader ${to} of term ${theirs}`;

@@ -228,7 +228,16 @@ export class LogSafety {
       this.#checkVoteDurable(from, message.term, to);
     } else if (type === 'appendResponse') {
       checkAcknowledged(message, this.#acknowledging, this.#violations);
+    } else if (type === 'snapshotChunkResponse' && message.installed) {
+      this.#checkInstalled(from, message.snapshotIndex);
     }
+  }
+
+  #checkInstalled(node: string, index: number): void {
+    const { durable } = this.#logsOf(node);
+    if (index <= Math.max(durable.last, durable.snapshotIndex)) return;
+    const text = `${node} acknowledged a snapshot at entry ${index}, which is not on its disk`;
+    this.#report('acknowledged-durable', text, node);
   }
 
   #checkCommit(

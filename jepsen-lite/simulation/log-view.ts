@@ -18,7 +18,7 @@ export class LogView {
   last = 0;
   term = 0;
   votedFor: string | undefined = undefined;
-  #snapshotIndex = 0;
+  snapshotIndex = 0;
 
   /** Returns the term of the entry at `index`; undefined if the log does not hold it. */
   termAt(index: number): number | undefined {
@@ -51,7 +51,7 @@ export class LogView {
   /** Adopts the log that was recovered from the disk. */
   recover({ metadata, firstIndex, lastIndex, termRuns, snapshot }: RecoveredLog): void {
     this.#terms.clear();
-    this.#snapshotIndex = snapshot?.index ?? 0;
+    this.snapshotIndex = snapshot?.index ?? 0;
     this.first = firstIndex;
     this.last = lastIndex;
     this.#noteMetadata(metadata);
@@ -91,13 +91,13 @@ export class LogView {
 
   /** Records a new snapshot at `index`. An empty log continues after it. */
   snapshotAt(index: number): void {
-    this.#snapshotIndex = index;
+    this.snapshotIndex = index;
     this.#settleIfEmpty();
   }
 
   #settleIfEmpty(): void {
     if (this.first <= this.last) return;
-    this.first = this.#snapshotIndex + 1;
-    this.last = this.#snapshotIndex;
+    this.first = this.snapshotIndex + 1;
+    this.last = this.snapshotIndex;
   }
 }

@@ -156,6 +156,16 @@ finds(
   (logs) => logs.acknowledge(a, b, 1, 1),
 );
 finds(
+  'acknowledged-durable',
+  (logs) => {
+    logs.append(a, entryAt(1, 1));
+    logs.send({ type: 'snapshotChunkResponse', from: a, snapshotIndex: 1, installed: true });
+    logs.send({ type: 'snapshotChunkResponse', from: a, snapshotIndex: 2, installed: false });
+  },
+  (logs) =>
+    logs.send({ type: 'snapshotChunkResponse', from: a, snapshotIndex: 2, installed: true }),
+);
+finds(
   'acknowledged-leader',
   (logs) => {
     logs.elect(c, b, 2);
@@ -174,6 +184,15 @@ finds(
   },
   (logs) => logs.acknowledge(a, c, 2, 1),
 );
+test('[JEPSEN-792] a late acknowledgement is not compared with the log of a deposed leader', () => {
+  const logs = new Logs();
+  logs.elect(c, a, 1);
+  for (const id of [a, c]) logs.append(id, entryAt(1, 1));
+  logs.vote(c, 2, undefined);
+  logs.write(c, { truncateFrom: 1 as LogIndex, entries: [entryAt(1, 2)] });
+  logs.acknowledge(a, c, 1, 1);
+  assert.equal(logs.found, undefined);
+});
 finds(
   'vote-up-to-date',
   (logs) => {
