@@ -1,4 +1,5 @@
 /** The person who looks after a simulated service, and the commands that this person runs. */
+import { SETTLE_MS } from '../../src/replica/bootstrap-rule.ts';
 import { obstacleAmong, survivorsOf } from '../../src/replica/index.ts';
 import type { Offer } from '../../src/transport/index.ts';
 import type { Fleet } from './fleet.ts';
@@ -17,10 +18,22 @@ export function init(fleet: Fleet, { pods }: Orchestrator): void {
   const asked = all.map((replica) => ({ ...replica.respond(LOOK), replica }));
   if (asked.some(({ hasCluster }) => hasCluster)) return;
   const waiting = asked.filter(({ replica }) => replica.advice.includes('holdfast init'));
-  const { replica } = asked.find(({ mayCreate }) => mayCreate) ?? waiting[0] ?? {};
-  if (replica === undefined) return;
-  fleet.safety.asked.add(replica);
-  replica.incarnation.run(() => replica.respond({ ...LOOK, init: true }));
+  const permitted = asked.find(({ mayCreate }) => mayCreate);
+  const isTwice = permitted === undefined && hasSecondInit(fleet);
+  if (isTwice && waiting.length < asked.length) return;
+  const chosen = permitted ? [permitted] : waiting.slice(0, isTwice ? 2 : 1);
+  if (chosen.length > 1) fleet.met('secondInit');
+  for (const { replica } of chosen) {
+    fleet.safety.asked.add(replica);
+    replica.incarnation.run(() => replica.respond({ ...LOOK, init: true }));
+  }
+}
+
+/** Two replicas that may begin a cluster avoid two clusters only if they find each other. */
+function hasSecondInit({ scenario, situations }: Fleet): boolean {
+  const { omitted, staleMs, steps } = scenario;
+  const isVisible = omitted === 0 && staleMs < SETTLE_MS / 2 && steps[0]?.faultsMs === 0;
+  return scenario.hasSecondInit === true && isVisible && !('bootstrapped' in situations);
 }
 
 /**

@@ -116,7 +116,8 @@ export class ReplicaProcess implements SimulatedReplica {
 
   respond(offer: Offer): OfferResponse {
     const response = this.#replica!.respond(offer);
-    if ((response.placement?.removedAt ?? 0) > 0) this.#fleet.safety.observe(this);
+    const { removedAt = 0 } = response.placement ?? {};
+    if (removedAt > 0) this.#fleet.safety.reportsRemoval(this, offer.id, removedAt);
     return response;
   }
 

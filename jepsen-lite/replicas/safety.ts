@@ -128,6 +128,17 @@ export class ReplicaSafety {
     });
   }
 
+  /** A leader notifies a replica that it is no member at this committed index. */
+  reportsRemoval(leader: SimulatedReplica, id: string, removedAt: number): void {
+    this.observe(leader);
+    const { memberships, knownIndex } = this.cluster;
+    const { membership } = memberships.findLast(({ index }) => index <= removedAt) ?? {};
+    if (removedAt > knownIndex || membership?.clusterId !== leader.clusterId) return;
+    if (!isMember(membership, id as NodeId)) return;
+    const text = `${leader.id} tells ${id} that it is removed, which is not committed`;
+    this.#fleet.violations.report('store-kept', text, [leader.id, id]);
+  }
+
   /** A voter may end as a voter, if a majority has run until lately. */
   #mayKeepVote(id: string, membership: Membership | undefined): boolean {
     const { world } = this.#fleet;

@@ -109,6 +109,8 @@ export interface Scenario {
   readonly recovers: boolean;
   /** The operator acts this long after the loss of a majority. */
   readonly patienceMs: number;
+  /** Whether two people run `init` at once, where discovery lets the replicas notice that. */
+  readonly hasSecondInit?: boolean;
   readonly maxLatencyMs: number;
   readonly workload: 'register' | 'set';
   readonly settings: Partial<NodeSettings>;
