@@ -34,6 +34,7 @@ export const NEED_NEWEST: readonly string[] = [
   'holds',
   'jobs',
   'registry',
+  'contention',
 ];
 
 /** It takes part wherever its calls exist. After an upgrade it waits for the newest level. */
@@ -47,9 +48,9 @@ const ONLY_RESERVED = ['commands', ...WITH_PROGRAMS];
 
 /**
  * `registry` checks all that the first does. The second would slow down every other workload. Turns
- * for the last two would change the runs of the seeds that are known to find planted bugs.
+ * for the last three would change the runs of the seeds that are known to find planted bugs.
  */
-const ONLY_BY_NAME = ['compare-and-swap', 'overload', 'lookups', 'lead'];
+const ONLY_BY_NAME = ['compare-and-swap', 'overload', 'lookups', 'lead', 'contention'];
 
 /** A seed that is kept for some workloads, so that their situations occur at fixed intervals. */
 export interface ReservedTurn {

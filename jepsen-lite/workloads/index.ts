@@ -3,6 +3,7 @@ import { appendWorkload } from './append.ts';
 import { bankWorkload } from './bank.ts';
 import { commandsWorkload } from './commands.ts';
 import { compareAndSwapWorkload } from './compare-and-swap.ts';
+import { contentionWorkload } from './contention.ts';
 import { electionWorkload } from './election.ts';
 import { extremesWorkload } from './extremes.ts';
 import { leadWorkload } from './lead.ts';
@@ -79,4 +80,5 @@ export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   overload: overloadWorkload,
   lookups: lookupsWorkload,
   lead: leadWorkload,
+  contention: contentionWorkload,
 };

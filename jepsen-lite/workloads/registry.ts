@@ -42,7 +42,7 @@ export const registryWorkload: CreateWorkload = (first = 0) => {
 };
 
 /** `registry.expire` would not do, since it has another way for older clusters. */
-function acceptsNewestCall({ registry }: WorkloadContext): Promise<boolean> {
+export function acceptsNewestCall({ registry }: WorkloadContext): Promise<boolean> {
   const txn = registry.txn().then(op.expire('registry/absent', '1s'));
   return txn.commit().then(
     () => true,

@@ -23,7 +23,7 @@ import { World } from '../../jepsen-lite/simulation/world.ts';
 import { simulatedWorkloads } from '../../jepsen-lite/workloads/index.ts';
 
 const SEEDS = Array.from({ length: 180 }, (_, i) => i + 1);
-const ONLY_BY_NAME = ['compare-and-swap', 'overload', 'lookups', 'lead'];
+const ONLY_BY_NAME = ['compare-and-swap', 'overload', 'lookups', 'lead', 'contention'];
 const configuration = {
   ...drawConfiguration(1, { workload: 'etcd', nodes: 1, clients: 5, faultsMs: 3_000, extras: [] }),
   workload: 'mixed',
