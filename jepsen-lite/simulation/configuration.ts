@@ -62,6 +62,10 @@ export interface Configuration {
   readonly faultGroups?: readonly SimulatedGroup[] | undefined;
   /** Whether clocks stay within the drift that sessions assume. If absent, the workload decides. */
   readonly trustsClocks?: boolean | undefined;
+  /** Whether the faults are those of `drawStorm` and `startAmbushes`. */
+  readonly isStorm?: boolean | undefined;
+  /** Whether the replay of the run's commands has its costly checks, too. */
+  readonly isThorough?: boolean | undefined;
 }
 
 /** What the draw of a run depends on if its workload is a user's. */
@@ -80,7 +84,7 @@ export interface DiskConfiguration {
 }
 
 /** Values that the caller chooses instead of the seed. */
-export interface RunOverrides {
+export interface RunOverrides extends Pick<Configuration, 'isStorm' | 'isThorough'> {
   readonly workload?: string | undefined;
   readonly nodes?: number | undefined;
   readonly clients?: number | undefined;
@@ -202,7 +206,7 @@ function namedCast(
 }
 
 export function drawConfiguration(seed: number, overrides: RunOverrides = {}): Configuration {
-  const { own, workload } = overrides;
+  const { own, workload, isStorm, isThorough } = overrides;
   const dice = new RandomSource(randomFor(seed, 'configuration'));
   const hasDrills = workload === undefined && reservedTurnOf(seed)?.hasDrills === true;
   const nodes = overrides.nodes ?? Math.max(dice.pick([1, 3, 3, 3, 3, 5, 5]), hasDrills ? 3 : 1);
@@ -221,10 +225,11 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
   const counts = drawClientCounts(dice, names.length, overrides.clients);
   const clients = counts.reduce((sum, count) => sum + count);
   const trustsClocks = names.some(needsGoodClocks);
-  const slowness =
+  const drawnSlowness =
     names.length > 1
       ? sharedSlowness(seed, trustsClocks)
       : dice.pick(trustsClocks ? TIMED_SLOWNESS : SLOWNESS);
+  const slowness = isStorm === true ? 1 : drawnSlowness;
   const settings = drawSettings(dice, slowness);
   const maxLatencyMs = slowness * dice.magnitude(0.3, 12);
   const drift = !trustsClocks && dice.chance(0.5) ? dice.between(0.05, 0.5) : MAX_RATE_DRIFT;
@@ -247,6 +252,7 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
     clockRates: Array.from({ length: nodes }, () => 1 + clocksApart * dice.between(-1, 1)),
   };
   drawn.settings = withExtras(settings, extras);
+  if (isStorm === true) drawn.settings = { ...drawn.settings, ...drawStormSettings(dice, names) };
   if (isOwn || names.some((name) => NEED_LATER.includes(name) || NEED_NEWEST.includes(name))) {
     // Raise the cluster level soon. Otherwise a cluster that bootstraps under faults reaches the
     // workload's level only after the run.
@@ -261,6 +267,17 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
     ...(extras.length > 0 && { extras }),
     ...(faultGroups !== undefined && { faultGroups }),
     ...(own !== undefined && { pace: 1, trustsClocks: own.trustsClocks }),
+    ...(isStorm === true && { isStorm }),
+    ...(isThorough === true && { isThorough }),
+  };
+}
+
+/** Frequent snapshots in several chunks. The state of `commands` is smaller than a registry. */
+function drawStormSettings(dice: RandomSource, names: readonly string[]): Partial<NodeSettings> {
+  const isSmall = names.includes('commands');
+  return {
+    snapshotEveryEntries: Math.round((isSmall ? 5 : 30) * dice.magnitude(1, 6)),
+    snapshotChunkBytes: isSmall ? dice.pick([64, 256]) : SMALL_CHUNK_BYTES,
   };
 }
 

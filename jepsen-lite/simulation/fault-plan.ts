@@ -24,6 +24,7 @@ import { drawOlderCopies } from '../faults/older-copies.ts';
 import { drawReinstalls } from '../faults/reinstalls.ts';
 import { drawSettingChanges } from '../faults/setting-changes.ts';
 import { onlyKinds } from '../faults/simulated-groups.ts';
+import { drawStorm } from '../faults/storm.ts';
 import { drawUpgrades } from '../faults/upgrades.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { nodeName } from './cluster.ts';
@@ -53,7 +54,10 @@ export function faultsOf(
   const clocksMayPart = (configuration.trustsClocks ?? workload.trustsClocks) !== true;
   const targets = { nodes, clients, faultsMs, electionTimeoutMs, clocksMayPart };
   const random = (purpose: string): RandomSource => new RandomSource(randomFor(seed, purpose));
-  const faults = drawGroups(random, configuration, targets);
+  const faults =
+    configuration.isStorm === true
+      ? drawStorm(random('storm'), targets)
+      : drawGroups(random, configuration, targets);
   const older = nodes.filter((_, i) => (newestLevels[i] ?? NEWEST_LEVEL) < NEWEST_LEVEL);
   if (older.length > 0) {
     const needsNewest =

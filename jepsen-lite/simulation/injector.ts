@@ -25,6 +25,7 @@ import type {
   SlowLinkFault,
   WeatherFault,
 } from '../faults/fault.ts';
+import { startAmbushes } from './ambushes.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { AFTER_WAKING_MS } from './process-clock.ts';
@@ -91,6 +92,12 @@ export class FaultInjector {
   begin(faults: readonly Fault[]): void {
     const { world } = this.#cluster;
     this.#stopRepeats = startRepeats(this.#cluster, this.#clients);
+    if (this.#cluster.configuration.isStorm === true) {
+      const fromMs = world.now;
+      startAmbushes(this.#cluster, (fault) =>
+        this.#execute({ ...fault, atMs: world.now - fromMs }),
+      );
+    }
     for (const fault of faults) {
       const injector = (this.#isBeside(fault) ? this.#beside : undefined) ?? this;
       world.after(fault.atMs, () => injector.#execute(fault));

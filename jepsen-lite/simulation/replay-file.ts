@@ -184,6 +184,8 @@ const drawnFields = z.looseObject({
   extras: z.array(z.enum(EXTRAS)).optional(),
   faultGroups: z.array(z.enum(SIMULATED_GROUPS)).optional(),
   trustsClocks: z.boolean().optional(),
+  isStorm: z.boolean().optional(),
+  isThorough: z.boolean().optional(),
 });
 
 /**

@@ -50,7 +50,7 @@ function partOf(bytes: Uint8Array): SentPart {
 }
 
 /** Returns the result of each part; undefined where the response had no space for it. */
-function resultsOf(
+export function resultsOf(
   parts: readonly SentPart[],
   payload: Uint8Array,
 ): (RegistryResult | undefined)[] {
