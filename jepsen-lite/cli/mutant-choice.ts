@@ -1,7 +1,7 @@
 /** Chooses planted bugs by their ids, from the known ones or from a file. */
 import { usageError } from '../../src/cli/exit.ts';
 import { mutants as known } from '../mutants/index.ts';
-import { hasOwnCommand, type Mutant } from '../mutants/mutant.ts';
+import { hasOwnRunner, type Mutant } from '../mutants/mutant.ts';
 import { plant, PlantingError } from '../mutants/planting.ts';
 import { oneOf, readText } from './options.ts';
 
@@ -34,7 +34,7 @@ async function mutantsOf(file: string | undefined): Promise<readonly Mutant[]> {
   try {
     const mutants = parseMutants(text);
     for (const { workload } of mutants) {
-      if (workload !== undefined && !hasOwnCommand(workload))
+      if (workload !== undefined && !hasOwnRunner(workload))
         oneOf(`${file}: workload`, workload, simulatedWorkloads);
     }
     return mutants;

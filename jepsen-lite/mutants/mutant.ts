@@ -13,9 +13,13 @@ export const BACKUPS = 'replicas --backups';
 /** The same for `jepsen-lite one-machine`. */
 export const ONE_MACHINE = 'one-machine';
 
-/** Whether the workload is one of these three, whose runs cannot be shrunk. */
-export function hasOwnCommand(workload: string | undefined): boolean {
-  return workload === REPLICAS || workload === BACKUPS || workload === ONE_MACHINE;
+/** The same for the runs of the consensus core alone, and of a log store alone. */
+export const CORES = 'cores';
+export const STORES = 'stores';
+
+/** Whether the workload is one of these five, whose runs cannot be shrunk. */
+export function hasOwnRunner(workload: string | undefined): boolean {
+  return [REPLICAS, BACKUPS, ONE_MACHINE, CORES, STORES].includes(workload ?? '');
 }
 
 /** One change of one file of the build. */

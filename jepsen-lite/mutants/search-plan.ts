@@ -1,37 +1,29 @@
 /** The runs that search for a planted bug, in their order. */
-import { SIMULATED_GROUPS } from '../faults/simulated-groups.ts';
 import type { RunOverrides } from '../simulation/configuration.ts';
-import { RandomSource, randomFor } from '../simulation/random.ts';
-import { turnOf } from '../simulation/rotation.ts';
-import { simulatedWorkloads } from '../workloads/index.ts';
-import { BACKUPS, ONE_MACHINE, REPLICAS, type Mutant } from './mutant.ts';
+import type { Mutant } from './mutant.ts';
+import { RUN_KINDS, type KindName } from './run-kinds.ts';
 
 export interface PlannedRun {
   readonly seed: number;
   readonly overrides: RunOverrides;
 }
 
-const MIXED = 'mixed';
-const SHORT = 'short';
+type Shares = Partial<Record<KindName, number>>;
 
 /**
- * The kinds of runs, which repeat in this order. A mixed run costs about as much as the five that
- * follow it.
+ * By folder, the kinds of runs that spend most time in its code, and what is added to their shares.
+ * The first folder that has the changed file counts.
  */
-const ROUND = [REPLICAS, BACKUPS, REPLICAS, ONE_MACHINE].flatMap((service) => [
-  MIXED,
-  SHORT,
-  SHORT,
-  SHORT,
-  SHORT,
-  service,
-]);
-
-/** These check the most promises, so they have more turns. */
-const BROAD = ['registry', 'holds', 'write-paths', 'sessions'];
-const BROAD_TURNS = 3;
-/** Their runs are long, whatever the time of their faults. */
-const LONG = ['overload', 'extremes'];
+const FOCUS: Readonly<Record<string, Shares>> = {
+  'src/raft/': { cores: 150, storm: 50 },
+  'src/node/autopilot/': { replicas: 360, backups: 40 },
+  'src/node/': { storm: 200 },
+  'src/log-store/': { stores: 120, storm: 80 },
+  'src/replica/': { replicas: 320, backups: 80 },
+  'src/backups/': { backups: 400 },
+  'src/registry/': { contention: 90, broad: 80, mixed: 30 },
+  'src/client/': { contention: 110, broad: 90 },
+};
 
 /** Whether the bug says where to search, or is a fault that must be missed in every run. */
 export function hasHints({ workload, nodes, extras, noticedBy }: Mutant): boolean {
@@ -44,40 +36,19 @@ export function* plannedRuns(
   firstSeed: number,
   faultsMs: number,
 ): Generator<PlannedRun, never> {
-  const { workload, nodes, extras } = mutant;
-  const kinds = hasHints(mutant) ? [MIXED] : ROUND;
-  const nextSeeds = new Map<string, number>();
-  for (;;) {
-    for (const kind of kinds) {
-      const seed = nextSeeds.get(kind) ?? firstSeed;
-      nextSeeds.set(kind, seed + 1);
-      if (kind === MIXED) yield { seed, overrides: { workload, nodes, extras, faultsMs } };
-      else if (kind === SHORT) yield { seed, overrides: shortRun(seed, faultsMs / 2) };
-      else yield { seed, overrides: { workload: kind } };
-    }
+  const { workload, nodes, extras, file } = mutant;
+  for (let seed = firstSeed; hasHints(mutant); seed++) {
+    yield { seed, overrides: { workload, nodes, extras, faultsMs } };
   }
-}
-
-/** One workload, with all ordinary faults, with a few groups of them, or with extras. */
-function shortRun(seed: number, faultsMs: number): RunOverrides {
-  const names = shortWorkloads();
-  const workload = names[turnOf(seed, 'short workloads', names.length)]!;
-  const dice = new RandomSource(randomFor(seed, 'short run'));
-  // With fewer groups, their faults overlap more often.
-  const others = SIMULATED_GROUPS.filter((group) => group !== 'pause-holder');
-  const faults = dice.shuffled(others).slice(0, 2 + dice.below(2));
-  const choices: readonly RunOverrides[] = [
-    { extras: [] },
-    { faults },
-    { faults: ['member', 'partition'] },
-    {},
-  ];
-  return { workload, faultsMs, ...choices[turnOf(seed, 'short faults', choices.length)] };
-}
-
-function shortWorkloads(): readonly string[] {
-  return Object.entries(simulatedWorkloads).flatMap(([name, create]) => {
-    if (create().mustFail !== undefined || LONG.includes(name)) return [];
-    return Array.from({ length: BROAD.includes(name) ? BROAD_TURNS : 1 }, () => name);
+  const [, focus = {}] = Object.entries(FOCUS).find(([folder]) => file.startsWith(folder)) ?? [];
+  const kinds = Object.entries(RUN_KINDS).map(([name, kind]) => {
+    const interval = kind.cost / (kind.share + (focus[name as KindName] ?? 0));
+    return { kind, interval, turn: 1 };
   });
+  for (;;) {
+    const next = kinds.reduce((a, b) => (b.turn * b.interval < a.turn * a.interval ? b : a));
+    const seed = firstSeed + next.turn - 1;
+    const overrides = next.kind.overrides(seed, next.turn++, faultsMs);
+    yield { seed, overrides: { ...overrides, isThorough: true } };
+  }
 }

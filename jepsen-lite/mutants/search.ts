@@ -1,6 +1,6 @@
 /** Makes the planned runs with one planted bug until one shows it, or its budget is used up. */
 import { availableParallelism } from 'node:os';
-import { hasOwnCommand, type Mutant } from './mutant.ts';
+import { hasOwnRunner, type Mutant } from './mutant.ts';
 import type { FoundBy, Kill, Outcome, Survival } from './outcome.ts';
 import type { PlantedSources } from './planting.ts';
 import { hasHints, plannedRuns, type PlannedRun } from './search-plan.ts';
@@ -132,9 +132,7 @@ export class Search {
     if (report instanceof TrialOver)
       return { type: 'killed', check: 'process', message: report.message, ...cost };
     const { seed, workload, faults, operations } = report;
-    const small = hasOwnCommand(planned.overrides.workload)
-      ? undefined
-      : await this.#shrunk(trial!);
+    const small = hasOwnRunner(planned.overrides.workload) ? undefined : await this.#shrunk(trial!);
     const run: FoundBy = { seed, workload, faults, operations, ...(small && { small }) };
     return { type: 'killed', ...report.violation!, ...cost, run };
   }

@@ -3,7 +3,8 @@
  * imports anything else, so that no module is loaded without its edits.
  */
 import type { SimulationResult } from '../simulation/run.ts';
-import { BACKUPS, hasOwnCommand, REPLICAS } from './mutant.ts';
+import type { RunSummary } from '../simulation/run-summary.ts';
+import { BACKUPS, CORES, hasOwnRunner, REPLICAS, STORES } from './mutant.ts';
 import { loadPlanted } from './planted-modules.ts';
 import type { PlannedRun } from './search-plan.ts';
 import type { FromTrial, ToTrial } from './trial-messages.ts';
@@ -22,7 +23,7 @@ async function handle(message: ToTrial): Promise<void> {
       send({ type: 'ready' });
       return;
     case 'run':
-      send(await (hasOwnCommand(message.overrides.workload) ? runOfService : run)(message));
+      send(await (hasOwnRunner(message.overrides.workload) ? runOther : run)(message));
       return;
     case 'shrink':
       send(await makeSmall(message.forMs));
@@ -55,19 +56,31 @@ async function run({ seed, overrides }: PlannedRun): Promise<FromTrial> {
   };
 }
 
-async function simulatorOf(workload: string) {
-  if (workload === REPLICAS) return (await import('../replicas/run.ts')).runReplicas;
+/** Loads the code of the run, and returns the function that makes it. */
+async function runnerOf({ seed, overrides }: PlannedRun): Promise<() => Promise<RunSummary>> {
+  const { workload, isThorough = false } = overrides;
+  if (workload === REPLICAS) {
+    const { runReplicas } = await import('../replicas/run.ts');
+    return () => runReplicas({ seed, scenario: { hasSecondInit: isThorough } });
+  }
+  const runSeed = await seedRunnerOf(workload);
+  return () => runSeed({ seed });
+}
+
+async function seedRunnerOf(workload: string | undefined) {
+  if (workload === CORES) return (await import('../cores/run.ts')).runCores;
+  if (workload === STORES) return (await import('../stores/run.ts')).runStores;
   if (workload === BACKUPS) return (await import('../replicas/backups/run.ts')).runBackups;
   return (await import('../one-machine/run.ts')).runOneMachine;
 }
 
-async function runOfService({ seed, overrides }: PlannedRun): Promise<FromTrial> {
-  const workload = overrides.workload!;
-  const simulate = await simulatorOf(workload);
+async function runOther(planned: PlannedRun): Promise<FromTrial> {
+  const { seed, overrides } = planned;
+  const simulate = await runnerOf(planned);
   const before = process.cpuUsage();
-  const { nodes, faults, operations, durationMs, situations, violation } = await simulate({ seed });
+  const { nodes, faults, operations, durationMs, situations, violation } = await simulate();
   const cost = { simulatedMs: durationMs, cpuMs: cpuMsSince(before) };
-  const size = { workload, nodes, faults, operations };
+  const size = { workload: overrides.workload!, nodes, faults, operations };
   return { type: 'ran', seed, ...size, ...cost, sometimes: situations, violation };
 }
 

@@ -8,7 +8,7 @@ import { SITUATIONS } from '../../jepsen-lite/simulation/sometimes.ts';
 import { mutants } from '../../jepsen-lite/mutants/index.ts';
 import { resultsPage } from '../../jepsen-lite/mutants/results-page.ts';
 import { summaryOf } from '../../jepsen-lite/mutants/results-text.ts';
-import { BACKUPS, ONE_MACHINE, REPLICAS } from '../../jepsen-lite/mutants/mutant.ts';
+import { BACKUPS, CORES, ONE_MACHINE, REPLICAS, STORES } from '../../jepsen-lite/mutants/mutant.ts';
 import { parseMutants } from '../../jepsen-lite/mutants/mutant-file.ts';
 import type { MutantResult } from '../../jepsen-lite/mutants/outcome.ts';
 import { PlantingError, withEdit } from '../../jepsen-lite/mutants/planting.ts';
@@ -87,9 +87,29 @@ test('[KIT-8] mutants finds a bug, with exit code 0', inThird(2), async () => {
   assert.equal(code, 0);
 });
 
+const isOfPart = (workload?: string): boolean => workload === CORES || workload === STORES;
+
+const countsFor = (file: string) => {
+  const bug = { id: 'x', breaks: 'all', file, text: 'a', replacement: '' };
+  const runs = plannedRuns(bug, 1, 10_000).take(100);
+  const groups = Map.groupBy(runs, ({ overrides }) => overrides.workload);
+  return [CORES, STORES, REPLICAS].map((name) => groups.get(name)?.length ?? 0);
+};
+
+test('[KIT-8] the folder of a bug shifts the shares of the runs, and leaves out no kind', () => {
+  const usual = countsFor('src/x.js');
+  for (const [at, folder] of ['raft', 'log-store', 'replica'].entries()) {
+    const counts = countsFor(`src/${folder}/x.js`);
+    assert.ok(counts[at]! > 2 * usual[at]! && !counts.includes(0), `${folder}: ${counts.join()}`);
+  }
+});
+
 test('[KIT-8] without hints, each simulator and most workloads take turns', () => {
   const bug = { id: 'x', breaks: 'all', file: 'src/x.js', text: 'a', replacement: '' };
-  const runs = plannedRuns(bug, 7, 10_000).take(120).toArray();
+  const runs = plannedRuns(bug, 7, 10_000)
+    .filter(({ overrides: { workload, isStorm } }) => !isStorm && !isOfPart(workload))
+    .take(120)
+    .toArray();
   const seedsOf = (name?: string) =>
     runs.filter(({ overrides }) => overrides.workload === name).map(({ seed }) => seed);
   for (const name of [undefined, REPLICAS, BACKUPS, ONE_MACHINE])
