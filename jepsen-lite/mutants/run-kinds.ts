@@ -35,6 +35,11 @@ export const RUN_KINDS: Readonly<Record<KindName, RunKind>> = {
 
 /** These check the most promises. */
 const BROAD = ['registry', 'holds', 'registry', 'sessions', 'write-paths', 'renewals'];
+/**
+ * These get a single node and no outages. A round of `registry` ends at its first doubt, and a new
+ * leader prolongs the sessions of `renewals`.
+ */
+const CALM = ['registry', 'renewals'];
 /** Their runs are long, whatever the time of their faults. */
 const LONG = ['overload', 'extremes'];
 
@@ -65,11 +70,10 @@ function contentionRun(seed: number, _turn: number, faultsMs: number): RunOverri
   };
 }
 
-/** A round of `registry` ends at its first doubt, so it has a single node and no outages. */
 function broadRun(seed: number, turn: number, faultsMs: number): RunOverrides {
   const workload = BROAD[(turn - 1) % BROAD.length]!;
   const calm: RunOverrides = { nodes: 1, faults: ['clock'] };
-  const faults = workload === 'registry' ? calm : shortFaults(seed);
+  const faults = CALM.includes(workload) ? calm : shortFaults(seed);
   return { workload, faultsMs: faultsMs / 2, ...faults };
 }
 
