@@ -153,6 +153,61 @@ test('[LOCK-192] a wait that is aborted leaves the queue after a failed login', 
   }
 });
 
+for (const code of ['disk-full', 'disk-failed', 'state-full']) {
+  for (const [call, take] of Object.entries({
+    lock: (registry: Registry, signal: AbortSignal) => registry.lock('k', { signal }),
+    put: (registry: Registry, signal: AbortSignal) =>
+      registry.put('k', 'v', { lock: true, signal }),
+  })) {
+    test(`[LOCK-192] a ${call} in doubt is given back after ${code}`, async () => {
+      const one = harness();
+      const { time, cluster, registry } = one;
+      cluster.raise();
+      await time.until(registry.put('opens the session', ''));
+      const controller = new AbortController();
+      cluster.fateOf = () => ({ type: 'held' });
+      const taking = failure(take(registry, controller.signal));
+      await time.advance(100);
+      reject(one, code, call);
+      controller.abort();
+      await time.until(taking);
+      await time.advance(2_000);
+      assert.equal(await isTaken(one), true);
+      reject(one, code);
+      await time.advance(2_000);
+      assert.equal(await isTaken(one), false);
+    });
+  }
+}
+
+test('[LOCK-192] a lock in doubt that a full state has not granted is given up', async () => {
+  const one = harness();
+  const { time, cluster, registry } = one;
+  cluster.raise();
+  await time.until(registry.put('opens the session', ''));
+  cluster.fateOf = () => ({ type: 'lost' });
+  const taking = failure(registry.lock('k', { timeout: 100 }));
+  await time.advance(50);
+  reject(one, 'state-full', 'lock');
+  await time.until(taking);
+  await time.advance(2_000);
+  assert.equal((await time.until(failure(registry.lock('k')))).code, 'state-full');
+});
+
+test('[LOCK-192] `unlock(name)` and the close of a session outlast a full disk', async () => {
+  const one = harness();
+  const { time, registry } = one;
+  await time.until(registry.lock('k'));
+  const share = await time.until(registry.acquire('other', { ttl: '1m' }));
+  reject(one, 'disk-full', 'unlock', 'closeSession');
+  await time.until(registry.unlock('k'));
+  await time.until(failure(share.unlock()));
+  await time.advance(2_000);
+  reject(one, 'disk-full');
+  await time.advance(2_000);
+  assert.deepEqual([await isTaken(one), await isTaken(one, 'other')], [false, false]);
+});
+
 test('[LOCK-192] a leader that may not delete its value resigns', async () => {
   const one = harness();
   const { time, registry } = one;

@@ -4,6 +4,8 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import { pause, type StopSignal } from '../time/waiting.ts';
 
 const RETRY_BACKOFF: Backoff = { firstMs: 20, maxMs: 1_000 };
+/** A node rejects every write with these for a while. A caller gets them at once. */
+const NODE_TROUBLES: ReadonlySet<string> = new Set(['overloaded', 'disk-full', 'disk-failed']);
 
 /**
  * Retries `work` with exponential backoff while `isTransient` accepts its error, until `signal`
@@ -30,5 +32,5 @@ export async function retryWithBackoff<T>(
 /** Whether the same call may succeed a little later. */
 export function isTemporary(error: unknown): boolean {
   if (!(error instanceof HoldfastError) || error.code === 'closed') return false;
-  return TRANSIENT_CODES.has(error.code) || error.code === 'overloaded';
+  return TRANSIENT_CODES.has(error.code) || NODE_TROUBLES.has(error.code);
 }

@@ -74,12 +74,22 @@ export class Cleanup {
       if (command.type === 'put') await this.#calls.proposeAs(NO_OP, session, this.#deadline());
       ({ result } = await this.#calls.send(attempt, this.#deadline()));
     };
-    // Without a sequence number, a denial of the second attempt says nothing about the first.
-    const isUndecided = ({ code, outcome }: HoldfastError): boolean =>
-      outcome === 'unknown' || (code === 'denied' && sequence === 0);
+    const isUndecided = async ({ code, outcome }: HoldfastError): Promise<boolean> =>
+      outcome === 'unknown' ||
+      // Without a sequence number, a denial of the second attempt says nothing about the first.
+      (code === 'denied' && sequence === 0) ||
+      // Nor does the rejection of a full leader, which comes before the log.
+      (code === 'state-full' && (await this.#hasEntry(attempt)));
     await this.persistently(session.session, resend, isUndecided);
     this.#calls.settle(attempt);
     return result;
+  }
+
+  /** Whether the session of a `lock`, or of a put with `lock`, is in that lock's queue. */
+  async #hasEntry({ command, session }: Prepared): Promise<boolean> {
+    if (command.type !== 'lock' && command.type !== 'put') return false;
+    const name = command.type === 'lock' ? command.name : command.key;
+    return (await queuedToken(this.#calls, name, session.session, this.#deadline())) !== undefined;
   }
 
   /** Reads why a lock is lost. Returns undefined if it is held, or without a response. */
