@@ -128,7 +128,7 @@ test('[KIT-7] the bugs that measure the search can be planted', async () => {
   const options = ['--file', 'test/detection/bugs.json', '--list'];
   const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
   assert.equal(code, 0, stderr);
-  assert.equal(stdout.trim().split('\n').length, 30);
+  assert.equal(stdout.trim().split('\n').length, 40);
 });
 
 test('[KIT-8] bugs that every run shows are found at once', inThird(3), async () => {
