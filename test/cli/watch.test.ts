@@ -57,6 +57,6 @@ test('[CLI-91] watch --progress prints the revision it begins at, as the first l
 test('[CLI-92] options of watch that exclude each other are bad usage', async () => {
   await node.rejected(2, /prefix or --range/, 'watch', 'r/', '--range', 'a', 'b');
   await node.rejected(2, /--range takes a first key/, 'watch', '--range', 'a', 'b', 'c');
-  await node.rejected(2, /put or delete, not 'puts'/, 'watch', '--events', 'puts');
+  await node.rejected(2, /takes one of put, delete, not 'puts'/, 'watch', '--events', 'puts');
   await node.rejected(2, /must be after its start/, 'watch', '--range', 'b', 'a');
 });

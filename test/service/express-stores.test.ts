@@ -238,7 +238,7 @@ test('[FRAMEWORK-10] a flood displaces its own oldest sessions, and no login', a
   assert.equal(await node.registry.count(), 19);
 });
 
-test('[FRAMEWORK-10] logins share a count only while it is recent, and room is ample', async (t) => {
+test('[FRAMEWORK-10] logins share a recent count only while room is ample', async (t) => {
   await using node = testService();
   let nowMs = performance.now();
   t.mock.method(performance, 'now', () => nowMs);
