@@ -53,7 +53,7 @@ export async function breakLock({
   await succeeds(lock.unlock());
 }
 
-/** Of some sessions that are renewed together, one is closed by its id. */
+/** Closes one of several sessions that are renewed together, by its id. */
 export async function endSession({ context, other, isCalm }: Scene): Promise<void> {
   const choice = { keepAlive: true, ttlMs: isCalm === true ? TTL_MS : TTL_MS / 4 };
   const opening = Array.from({ length: SIBLINGS }, () => openSession(context, choice));
