@@ -86,6 +86,7 @@ const COMPARABLE_ROWS = [
   'etcd-watch',
   'jobs',
   'service',
+  'busy',
   'overload',
   'shared-key',
 ];

@@ -7,7 +7,7 @@ import { measured } from '../package.ts';
 import { ask, Deployment, startReplicas, startRedisClient } from '../service/processes.ts';
 import type { BusyReport, ServiceCall, ServiceRequest } from '../service/spec.ts';
 import { makeWorkspace, removeWorkspace } from '../workspace.ts';
-import type { Bench, Family } from './family.ts';
+import { nameOfEarlier, type Bench, type Family } from './family.ts';
 
 const CALLS: readonly ServiceCall[] = ['put', 'get', 'withLock'];
 /** Each process is blocked for `ms` at random moments, for this share of its time. */
@@ -16,6 +16,8 @@ const PAGES = { ms: 10, share: 0.6 };
 const DOCUMENT_MS = 300;
 const CALL_EVERY_MS = 40;
 const RUN_MS = { quick: 2_000, usual: 20_000 };
+/** The turns of two builds are short, since the speed of a machine changes within a run. */
+const TURN_MS = 1_000;
 const HOLDER = 'has the store';
 const BESIDE = 'beside it';
 
@@ -25,20 +27,33 @@ interface Caller {
   readonly child: ChildProcess;
 }
 
-async function startCallers(all: Deployment, folder: string, hasThread: boolean) {
-  const spec = { system: 'holdfast', library: measured().library } as const;
+/** The processes that run at the same time. Those of an earlier build take turns with ours. */
+interface Group {
+  readonly all: Deployment;
+  readonly callers: Caller[];
+}
+
+async function startCallers(all: Deployment, library: string, folder: string, hasThread: boolean) {
+  const spec = { system: 'holdfast', library } as const;
   const start = (variables: NodeJS.ProcessEnv): Promise<ChildProcess> =>
     all.start(spec, { ...variables, HOLDFAST_THREAD: String(hasThread) });
-  const machine = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: join(folder, String(hasThread)) };
+  const machine = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: `${folder}-${hasThread}` };
   const roles = new Map([
     [HOLDER, await start(machine)],
     [BESIDE, await start(machine)],
   ]);
-  const replicas = await startReplicas(spec.library, start);
+  const replicas = await startReplicas(library, start);
   for (const role of ['leader', 'follower']) roles.set(role, await all.withRole(role, replicas));
   return Array.from(roles, ([role, child]): Caller => {
     return { role, name: hasThread ? `${role}, thread` : role, child };
   });
+}
+
+async function startBuild(all: Deployment, library: string, folder: string): Promise<Caller[]> {
+  return [
+    ...(await startCallers(all, library, folder, false)),
+    ...(await startCallers(all, library, folder, true)),
+  ];
 }
 
 /** Sends requests as a Poisson process, so that they arrive on a socket as a server's do. */
@@ -62,7 +77,7 @@ function callAtRandom({ child }: Caller, calls: readonly ServiceCall[], forMs: n
 
 const page = (): ServiceRequest => ({ blockMs: PAGES.ms });
 
-function servePages(all: Deployment, callers: readonly Caller[], forMs: number) {
+function servePages({ all, callers }: Group, forMs: number) {
   return Promise.all([
     ...all.processes
       .filter((one) => one.connected)
@@ -78,12 +93,33 @@ async function renderDocuments({ child }: Caller, forMs: number): Promise<void> 
   }
 }
 
-async function run({ options, onRow }: Bench): Promise<void> {
+type Collect = (callers: readonly Caller[], situation: string) => Promise<void>;
+
+async function serveInTurns(groups: readonly Group[], forMs: number): Promise<void> {
+  for (let leftMs = forMs; leftMs > 0; leftMs -= TURN_MS) {
+    for (const group of groups) await servePages(group, TURN_MS);
+  }
+}
+
+async function measure(groups: readonly Group[], forMs: number, collect: Collect): Promise<void> {
+  const callers = groups.flatMap((group) => group.callers);
+  const inRole = (role: string): Caller[] => callers.filter((one) => one.role === role);
+  await serveInTurns(groups, forMs);
+  await collect(callers, `${100 * PAGES.share}% busy`);
+  await Promise.all([
+    ...inRole(HOLDER).map((one) => renderDocuments(one, forMs / 5)),
+    ...inRole(BESIDE).map((one) => callAtRandom(one, ['put'], forMs / 5)),
+  ]);
+  await collect(inRole(BESIDE), 'beside a blocked holder');
+}
+
+async function run({ options, earlier, onRow }: Bench): Promise<void> {
   const directory = await makeWorkspace();
-  const all = new Deployment();
+  const ours = new Deployment();
+  const theirs = new Deployment();
   const forMs = options.quick ? RUN_MS.quick : RUN_MS.usual;
   const rows = new Map<string, { point: string; contestant: string; runs: Figures[] }>();
-  const collect = async (callers: readonly Caller[], situation: string): Promise<void> => {
+  const collect: Collect = async (callers, situation) => {
     for (const { name: contestant, child } of callers) {
       for (const [call, figures] of Object.entries(await ask<BusyReport>(child, 'report'))) {
         const point = `${call}, ${situation}`;
@@ -93,24 +129,20 @@ async function run({ options, onRow }: Bench): Promise<void> {
     }
   };
   try {
-    const callers = await startCallers(all, directory, false);
-    callers.push(...(await startCallers(all, directory, true)));
+    const callers = await startBuild(ours, measured().library, join(directory, 'ours'));
     if (options.redis)
-      callers.push({ role: '', name: 'redis', child: await startRedisClient(all, directory) });
-    const inRole = (role: string): Caller[] => callers.filter((one) => one.role === role);
-    await servePages(all, callers, forMs / 2);
-    for (const { child } of callers) await ask(child, 'report');
-    for (let count = 0; count < options.runs; count++) {
-      await servePages(all, callers, forMs);
-      await collect(callers, `${100 * PAGES.share}% busy`);
-      await Promise.all([
-        ...inRole(HOLDER).map((one) => renderDocuments(one, forMs / 5)),
-        ...inRole(BESIDE).map((one) => callAtRandom(one, ['put'], forMs / 5)),
-      ]);
-      await collect(inRole(BESIDE), 'beside a blocked holder');
+      callers.push({ role: '', name: 'redis', child: await startRedisClient(ours, directory) });
+    const groups: Group[] = [{ all: ours, callers }];
+    if (earlier !== undefined) {
+      const former = await startBuild(theirs, earlier.library, join(directory, 'earlier'));
+      const named = (one: Caller) => ({ ...one, name: nameOfEarlier(one.name, earlier.version) });
+      groups.push({ all: theirs, callers: former.map(named) });
     }
+    await serveInTurns(groups, forMs / 2);
+    for (const { child } of groups.flatMap((group) => group.callers)) await ask(child, 'report');
+    for (let count = 0; count < options.runs; count++) await measure(groups, forMs, collect);
   } finally {
-    await all.stop();
+    await Promise.all([ours.stop(), theirs.stop()]);
     await removeWorkspace(directory);
   }
   const ordered = [...rows.values()].toSorted((a, b) => a.point.localeCompare(b.point));
