@@ -12,7 +12,12 @@ import { copyBytes } from './copy-bytes.ts';
 import { MalformedBytesError } from './malformed-bytes.ts';
 
 const INITIAL_CAPACITY = 256;
-const TWO_POW_32 = 2 ** 32;
+/**
+ * Varints are computed in two halves of four bytes, which are small integers to V8. Revisions and
+ * session ids need both, since they begin from the date.
+ */
+const HALF_BITS = 28;
+const HALF = 2 ** HALF_BITS;
 
 /** A shared scratch view for converting an `f64`, which avoids a view for each buffer. */
 const DOUBLE = new DataView(new ArrayBuffer(8));
@@ -86,10 +91,13 @@ export class ByteWriter {
     const bytes = this.#bytes;
     let at = this.#length;
     let rest = value;
-    while (rest >= 0x80) {
-      bytes[at++] = (rest & 0x7f) | 0x80;
-      rest = rest < TWO_POW_32 ? rest >>> 7 : Math.floor(rest / 0x80);
+    while (rest >= HALF) {
+      const high = Math.floor(rest / HALF);
+      let low = (rest - high * HALF) | 0;
+      for (const end = at + 4; at < end; low >>= 7) bytes[at++] = low | 0x80;
+      rest = high;
     }
+    for (rest |= 0; rest >= 0x80; rest >>= 7) bytes[at++] = rest | 0x80;
     bytes[at] = rest;
     this.#length = at + 1;
     return this;
@@ -202,20 +210,21 @@ export class ByteReader {
   }
 
   varint(): number {
-    const bytes = this.#bytes;
-    const begin = this.#offset;
-    let value = 0;
-    let scale = 1;
-    for (let at = begin; at < begin + 8; at++) {
-      if (at >= bytes.length) throw this.#tooShort(1, at);
-      const byte = bytes[at]!;
-      value += (byte & 0x7f) * scale;
-      if (byte < 0x80) {
-        if (value > Number.MAX_SAFE_INTEGER) break;
-        this.#offset = at + 1;
-        return value;
-      }
-      scale *= 0x80;
+    const first = this.u8();
+    return first < 0x80 ? first : this.#longVarint(first);
+  }
+
+  #longVarint(first: number): number {
+    let low = first & 0x7f;
+    let high = 0;
+    for (let shift = 7; shift < 2 * HALF_BITS; shift += 7) {
+      const byte = this.u8();
+      if (shift < HALF_BITS) low |= (byte & 0x7f) << shift;
+      else high |= (byte & 0x7f) << (shift - HALF_BITS);
+      if (byte >= 0x80) continue;
+      const value = high === 0 ? low : high * HALF + low;
+      if (value > Number.MAX_SAFE_INTEGER) break;
+      return value;
     }
     throw new MalformedBytesError('varint above 2^53 - 1');
   }

@@ -12,10 +12,10 @@ import {
   utf8ToByteString,
 } from '../../src/base/index.ts';
 
-const EDGES = [0, 1, 127, 128, 16_383, 16_384, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1];
+const EDGES = [0, 7, 14, 28, 31, 32, 35, 49].flatMap((bits) => [2 ** bits - 1, 2 ** bits]);
 
 test('varints of every length are read back as written', () => {
-  for (const value of EDGES) {
+  for (const value of [...EDGES, Number.MAX_SAFE_INTEGER]) {
     const reader = new ByteReader(new ByteWriter().varint(value).finish());
     assert.equal(reader.varint(), value);
     reader.end();
