@@ -17,6 +17,10 @@ import type { Renewable, RenewalRequest, Renewals } from './renewals.ts';
 import { SessionSignal } from './session-signal.ts';
 
 const REOPEN = 'Its locks and ephemeral keys are lost: take them again in a new session';
+/** Each `withLock` ends like this. It is one object, since a new error is a tenth of the call. */
+const CLOSED_WITH_LOCK = withoutStack(
+  () => new HoldfastError('session-expired', 'the session was closed with its lock'),
+);
 
 /** Acquires a lock for `options.session`. Locks are a higher layer, which provides this. */
 export type LockCall = (name: Key, options: LockOptions) => Promise<Lock>;
@@ -253,14 +257,14 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   /** Ends the session locally and stops renewing it. On the cluster it expires after its TTL. */
   abandon(): void {
     const message = `session ${this.id} was closed by this client`;
-    // Each `withLock` ends like this.
     this.#lose(withoutStack(() => new HoldfastError('session-expired', message)));
   }
 
   async #close(options: CallOptions | undefined, held?: QueueEntryRef): Promise<void> {
     const deadline = this.#calls.deadline(options);
     this.check();
-    this.abandon();
+    if (held === undefined) this.abandon();
+    else this.#lose(CLOSED_WITH_LOCK);
     if (this.#clock.isLeftToCluster(this.id)) return;
     const condition = held && { ifHeld: { name: held.name, token: held.token } };
     const command: RegistryCommand = { type: 'closeSession', session: this.id, ...condition };

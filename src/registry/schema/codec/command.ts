@@ -446,9 +446,11 @@ function readBatch<T>(bytes: Uint8Array, read: (reader: ByteReader) => T): T | u
   // A batch has no acting session, so most other commands are recognized without decoding.
   if (bytes[start + 1] !== 0) return undefined;
   if (!supports(levelOfVersion(bytes[start] ?? 0), 'batches')) return undefined;
-  return afterHeader(bytes, start, (reader, version) =>
-    readTag(reader, version) === forms.joined.number ? read(reader) : undefined,
-  );
+  return afterHeader(bytes, start, (reader, version) => {
+    // A batch opens no session either, and an opening is slow to read.
+    if (bytes[reader.offset] === OPENING) return undefined;
+    return readTag(reader, version) === forms.joined.number ? read(reader) : undefined;
+  });
 }
 
 /**
