@@ -16,20 +16,29 @@ export function withCaller<T>(call: Promise<T>): Promise<T> {
   return call.catch(addCaller);
 }
 
-/** Throws the error, with the functions that await the caller in its stack. */
+/**
+ * Throws the error, with the functions that await the caller in its stack. The stack is built when
+ * it is read, since that costs more than a served call, and would deepen an overload.
+ */
 export function addCaller(error: unknown): never {
-  if (SHARED.has(error as object)) throw error;
+  if (!(error instanceof Error) || SHARED.has(error)) throw error;
   const here: { stack?: unknown } = {};
   Error.captureStackTrace(here, addCaller);
-  const { stack } = here;
-  // Check the types, since `Error.prepareStackTrace` lets a program make `stack` any value.
-  if (error instanceof Error && typeof error.stack === 'string' && typeof stack === 'string') {
-    const callers = stack.split('\n').filter((line) => /^\s+at async /.test(line));
-    const [head = '', ...frames] = error.stack.split(/\n(?= +at )/);
-    const others = frames.filter((line) => !callers.includes(line));
-    error.stack = [head, ...callers, ...others].join('\n');
-  }
-  throw error;
+  const own = Object.getOwnPropertyDescriptor(error, 'stack') ?? {};
+  const set = (value: unknown): unknown => {
+    Object.defineProperty(error, 'stack', { value, writable: true });
+    return value;
+  };
+  const get = (): unknown => set(withCallers(own.get?.call(error) ?? own.value, here.stack));
+  throw Object.defineProperty(error, 'stack', { get, set, configurable: true });
+}
+
+function withCallers(own: unknown, ofCaller: unknown): unknown {
+  // `Error.prepareStackTrace` lets a program make a stack any value.
+  if (typeof own !== 'string' || typeof ofCaller !== 'string') return own;
+  const callers = ofCaller.split('\n').filter((line) => /^\s+at async /.test(line));
+  const [head = '', ...frames] = own.split(/\n(?= +at )/);
+  return [head, ...callers, ...frames.filter((line) => !callers.includes(line))].join('\n');
 }
 
 /** Creates an error without a stack trace, which is most of its cost. */
