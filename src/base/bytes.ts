@@ -210,20 +210,19 @@ export class ByteReader {
   }
 
   varint(): number {
-    const first = this.u8();
-    return first < 0x80 ? first : this.#longVarint(first);
-  }
-
-  #longVarint(first: number): number {
-    let low = first & 0x7f;
+    const bytes = this.#bytes;
+    let at = this.#offset;
+    let low = 0;
     let high = 0;
-    for (let shift = 7; shift < 2 * HALF_BITS; shift += 7) {
-      const byte = this.u8();
+    for (let shift = 0; shift < 2 * HALF_BITS; shift += 7) {
+      if (at >= bytes.length) throw this.#tooShort(1, at);
+      const byte = bytes[at++]!;
       if (shift < HALF_BITS) low |= (byte & 0x7f) << shift;
       else high |= (byte & 0x7f) << (shift - HALF_BITS);
       if (byte >= 0x80) continue;
       const value = high === 0 ? low : high * HALF + low;
       if (value > Number.MAX_SAFE_INTEGER) break;
+      this.#offset = at;
       return value;
     }
     throw new MalformedBytesError('varint above 2^53 - 1');
