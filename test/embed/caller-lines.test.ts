@@ -49,14 +49,47 @@ for (const [name, call] of Object.entries(CALLS)) {
   });
 }
 
-test('an error stays what it is if the program makes no text of stacks', async () => {
+async function withStackFormat(format: typeof Error.prepareStackTrace, run: () => Promise<void>) {
   const former = Object.getOwnPropertyDescriptor(Error, 'prepareStackTrace');
-  Error.prepareStackTrace = (_, sites) => sites;
-  const rejected = client.registry.lock('held', { session: other, try: true });
-  const code = await rejected.catch((error: HoldfastError) => error.code);
-  if (former === undefined) Reflect.deleteProperty(Error, 'prepareStackTrace');
-  else Object.defineProperty(Error, 'prepareStackTrace', former);
-  assert.equal(code, 'locked');
+  Error.prepareStackTrace = format;
+  try {
+    await run();
+  } finally {
+    if (former === undefined) Reflect.deleteProperty(Error, 'prepareStackTrace');
+    else Object.defineProperty(Error, 'prepareStackTrace', former);
+  }
+}
+
+function rejectedLock(): Promise<HoldfastError> {
+  return client.registry.lock('held', { session: other, try: true }).then(
+    () => assert.fail('the lock was free'),
+    (error: HoldfastError) => error,
+  );
+}
+
+test('an error stays what it is if the program makes no text of stacks', () =>
+  withStackFormat(
+    (_, sites) => sites,
+    async () => {
+      const { code, stack } = await rejectedLock();
+      assert.equal(code, 'locked');
+      assert.ok(Array.isArray(stack));
+    },
+  ));
+
+test('the stack of an error is formatted only when it is read, and can be replaced', async () => {
+  let formats = 0;
+  await withStackFormat(
+    () => `format ${++formats}`,
+    async () => {
+      const error = await rejectedLock();
+      assert.equal(formats, 0);
+      assert.match(error.stack!, /^format \d/);
+    },
+  );
+  const unread = await rejectedLock();
+  unread.stack = 'replaced';
+  assert.equal(unread.stack, 'replaced');
 });
 
 test('a failed connect names the line that awaited it', async () => {
