@@ -92,6 +92,10 @@ test('the stack of an error is formatted only when it is read, and can be replac
   assert.equal(unread.stack, 'replaced');
 });
 
+test('the stack of a frozen error can be read', async () => {
+  assert.match(Object.freeze(await rejectedLock()).stack!, /^HoldfastError: /);
+});
+
 test('a failed connect names the line that awaited it', async () => {
   const nowhere = { endpoints: ['127.0.0.1:1'], requestTimeout: 50 };
   const stack = await lineOfTheProgram(() => connect(nowhere));

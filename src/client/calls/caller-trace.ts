@@ -26,7 +26,8 @@ export function addCaller(error: unknown): never {
   Error.captureStackTrace(here, addCaller);
   const own = Object.getOwnPropertyDescriptor(error, 'stack') ?? {};
   const set = (value: unknown): unknown => {
-    Object.defineProperty(error, 'stack', { value, writable: true });
+    // This must not throw for an error that the program has frozen.
+    Reflect.defineProperty(error, 'stack', { value, writable: true });
     return value;
   };
   const get = (): unknown => set(withCallers(own.get?.call(error) ?? own.value, here.stack));

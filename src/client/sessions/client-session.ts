@@ -17,7 +17,7 @@ import type { Renewable, RenewalRequest, Renewals } from './renewals.ts';
 import { SessionSignal } from './session-signal.ts';
 
 const REOPEN = 'Its locks and ephemeral keys are lost: take them again in a new session';
-/** Each `withLock` ends like this. It is one object, since a new error is a tenth of the call. */
+/** Each `withLock` ends like this. It is one object, since a new error is slow to make. */
 const CLOSED_WITH_LOCK = withoutStack(
   () => new HoldfastError('session-expired', 'the session was closed with its lock'),
 );
