@@ -15,7 +15,9 @@ function program(servesFromMs: Record<string, number>, { code = 'no-quorum', hea
   const [startMs, dialed] = [time.now(), [] as string[]];
   const open: OpenEndpoint = (node, events) => {
     const waitMs = () => Math.max(1, startMs + servesFromMs[node]! - time.now());
-    const notice = { type: 'leader', id: 0, address: 'leader' } as const;
+    // Like a node without data, the own one reports no level.
+    const level = node === 'home' ? {} : { level: 8 };
+    const notice = { type: 'leader', id: 0, address: 'leader', ...level } as const;
     dialed.push(node);
     if (node !== 'leader') {
       events.opened(node);
@@ -48,7 +50,7 @@ function program(servesFromMs: Record<string, number>, { code = 'no-quorum', hea
     );
     return response.type === 'ok' && String(Buffer.from(response.payload));
   };
-  return { time, dialed, write };
+  return { time, dialed, write, link };
 }
 
 for (const hears of [false, true]) {
@@ -59,6 +61,13 @@ for (const hears of [false, true]) {
     assert.equal(await write(), 'home');
   });
 }
+
+test('[DIAL-6] the level that a detour has shown outlasts it', async () => {
+  const { time, write, link } = program({ home: 20_000, other: 0 });
+  assert.deepEqual([await write(), link.level], ['other', 8]);
+  await time.advance(22_000);
+  assert.deepEqual([await write(), link.level], ['home', 8]);
+});
 
 test('[DIAL-6] a long election causes no detour, although another node serves first', async () => {
   const { write, dialed } = program({ home: 2_200, other: 2_100 });

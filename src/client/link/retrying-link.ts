@@ -132,6 +132,8 @@ export class RetryingLink implements Link {
         home: () => this.#connector.current,
         arrival: () => this.#check(),
         moved: (from) => {
+          // An own node without data knows no level, and writes would lose their order.
+          this.#connector.level = Math.max(this.#connector.level, from?.level ?? 0);
           if (from !== undefined) this.#moveCallsFrom(from);
           this.#moveWatches();
         },
